@@ -323,7 +323,7 @@ const minimize = async (
   // An interrupt ends the search; what was found by then is kept.
   const now = (): number => (signal.aborted ? Number.POSITIVE_INFINITY : monotonicMs())
   const findViolation = players.findViolation.bind(players)
-  const smaller = drawSmallerTrials(target, first.run.seed, catalog)
+  const smaller = drawSmallerTrials(target, first.run, catalog)
   const found = await minimizeViolation(first, {
     now,
     limitMs: shrinkMs,

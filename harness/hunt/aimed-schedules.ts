@@ -232,7 +232,7 @@ const drawReplicas = ({ members }: Topology, chance: Random): readonly string[] 
 }
 
 /** The same plan for other nodes, if it names any. */
-const aimAt = (plan: Json, victim: Json): Json => {
+export const aimAt = (plan: Json, victim: Json): Json => {
   if (typeof plan !== 'object' || plan === null) return plan
   if ('targets' in plan) return { ...plan, targets: victim }
   const { links } = plan as { readonly links?: Json }

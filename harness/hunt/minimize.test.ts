@@ -65,7 +65,7 @@ test('each run gets part of the time, and the smallest result counts', async () 
   const untils: number[] = []
   const { smallest } = await minimizeViolation(found, {
     now: () => now,
-    limitMs: 1000,
+    limitMs: 900,
     shrink: (trial, until) => {
       untils.push(until)
       now = until
@@ -74,7 +74,7 @@ test('each run gets part of the time, and the smallest result counts', async () 
     findNext: following(),
     progress: () => {},
   })
-  expect(untils).toEqual([250, 500, 750, 1000])
+  expect(untils).toEqual([300, 600, 900])
   expect(smallest.calls).toHaveLength(21)
 })
 

@@ -3,7 +3,7 @@
  * stay large. Another run with the same anomaly is often easy to minimize. So if the first run is not small enough
  * after part of the time, other runs are searched and minimized in the remaining time.
  */
-import { measureRun, SMALL } from './size.ts'
+import { isSmall, measureExcess } from './size.ts'
 import type { Violation } from './violation.ts'
 
 export interface SmallestOptions {
@@ -26,7 +26,7 @@ export interface Minimized {
 }
 
 /** Maximum number of violations that share the time. */
-const MOST_FINDS = 4
+const MOST_FINDS = 3
 
 /** Minimizes several runs with the same anomaly and returns the smallest. Stops at the first that is small enough. */
 export const minimizeViolation = async (
@@ -41,7 +41,7 @@ export const minimizeViolation = async (
   for (let nth = 1; first !== undefined; nth++) {
     progress(first)
     const smallest = await shrink(first, begun + shareMs * Math.min(nth, MOST_FINDS))
-    if (best === undefined || excess(smallest) < excess(best.smallest)) best = { first, smallest }
+    if (best === undefined || measureExcess(smallest) < measureExcess(best.smallest)) best = { first, smallest }
     if (isSmall(best.smallest) || now() >= begun + limitMs) break
     // The last part of the time belongs to the smallest run so far.
     const searchEnd = Math.min(now() + shareMs / 2, begun + limitMs - shareMs)
@@ -49,15 +49,4 @@ export const minimizeViolation = async (
   }
   if (isSmall(best!.smallest) || now() >= begun + limitMs) return best!
   return { first: best!.first, smallest: await shrink(best!.smallest, begun + limitMs) }
-}
-
-const isSmall = (violation: Violation): boolean => {
-  const { operations, episodes } = measureRun(violation)
-  return operations <= SMALL.operations && episodes <= SMALL.episodes
-}
-
-/** Size of a trial for comparisons. A fault episode counts as much as a few operations. */
-const excess = (violation: Violation): number => {
-  const { operations, episodes } = measureRun(violation)
-  return operations + (episodes * SMALL.operations) / SMALL.episodes
 }

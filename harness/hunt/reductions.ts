@@ -9,6 +9,7 @@ import { placeClient } from '../../results/run-spec.ts'
 import type { ExecutedSchedule, PlannedCall, PlannedEpisode } from '../../results/schedule.ts'
 import type { Random } from '../plugin/random.ts'
 import type { System } from '../plugin/system.ts'
+import type { Violation } from './violation.ts'
 
 /** Time that a run continues after its last call, s, so that pending operations can complete. */
 const AFTERWARDS_S = 1
@@ -47,6 +48,10 @@ export const withCalls = (run: RunRecord, calls: readonly PlannedCall[]): RunRec
       })),
     },
   })
+
+/** The calls of the proof. */
+export const findProofCalls = ({ calls, proof }: Violation): readonly PlannedCall[] =>
+  calls.filter(({ index }) => proof.anomaly.ops.includes(index))
 
 /** The first calls, if they are of a kind that never comes again: they prepare the others, as `open` does in a bank. */
 export const findSetUp = (calls: readonly PlannedCall[]): readonly PlannedCall[] => {
@@ -323,4 +328,4 @@ export const slowedDown = (run: RunRecord, pace: number, stay: number): RunRecor
 }
 
 /** Rounds to a tenth of a millisecond. */
-const rounded = (s: number): number => Math.round(s * 10_000) / 10_000
+export const rounded = (s: number): number => Math.round(s * 10_000) / 10_000

@@ -3,24 +3,23 @@
  * waiting. Every candidate is run again and kept only if it shows the same anomaly. Uses delta debugging (Zeller and
  * Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002) on the episodes and on the clients' calls.
  * Removing something changes the network's random choices for the rest, so each candidate is tried with several seeds.
+ * If the run is still large after that, `evolve.ts` goes on with random variants.
  */
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import type { Random } from '../plugin/random.ts'
 import type { System } from '../plugin/system.ts'
-import { random } from '../random.ts'
 import { checkSchedule } from '../schedule/check.ts'
 import { topologyOf } from '../schedule/topology.ts'
+import { evolve } from './evolve.ts'
 import {
   certainFaults,
   fewerClients,
   fewerNodes,
+  findProofCalls,
   findSetUp,
-  gatherAtFaults,
   replaceTriggers,
-  shakeFaults,
   shorterFaults,
   shorterGaps,
   simplerTargets,
@@ -34,7 +33,6 @@ import {
   withoutOneFault,
   withSetUp,
 } from './reductions.ts'
-import { SMALL } from './size.ts'
 import type { Violation } from './violation.ts'
 
 export type FindViolation = (
@@ -52,9 +50,13 @@ export interface ShrinkOptions {
   readonly until: number
 }
 
-/** Seeds per candidate: few at first, and more once that no longer helps. */
+/** Seeds per candidate: few at first, and more once the run is small. */
 const MOST_SEEDS = 32
-const SEEDS = [4, MOST_SEEDS]
+const FEWEST_SEEDS = 4
+/** Delta debugging gets this share of the time, and random variants the rest. */
+const SYSTEMATIC_SHARE = 1 / 3
+/** Once the run is small, delta debugging gets this share of the rest. Choosing a reliable variant needs time too. */
+const POLISH_SHARE = 0.6
 /** No candidate gets more than this share of the time, so that one that is slow or wrong does not use it up. */
 const MOST_SHARE = 1 / 12
 /** The earliest possible end of a run is searched to this precision, s. */
@@ -70,8 +72,6 @@ const NEAR_S = 0.1
 /** Seeds for measuring how reliably a run reproduces, and factors by which it may become slower for that. */
 const STEADY_SEEDS = 16
 const STRETCHES = [1, 2, 4, 8]
-/** Random variants of a run to try before giving up. */
-const VARIANTS = 600
 /** One in so many calls may suffice. */
 const THINNED = [64, 16, 4, 2]
 /** Numbers of final calls that may suffice. */
@@ -84,9 +84,11 @@ export const shrink = async (found: Violation, options: ShrinkOptions): Promise<
 class Shrinking {
   private best: Violation
   /** Seeds per candidate. */
-  private seeds = SEEDS[0]!
+  private seeds = FEWEST_SEEDS
   /** Number of successful reductions. */
   private kept = 0
+  /** The end of the current phase, ms. */
+  private until: number
   private readonly mostMs: number
   private readonly setUp: readonly PlannedCall[]
 
@@ -95,12 +97,13 @@ class Shrinking {
     private readonly options: ShrinkOptions,
   ) {
     this.best = found
+    this.until = options.until
     this.setUp = findSetUp(found.calls)
     this.mostMs = (options.until - options.now()) * MOST_SHARE
   }
 
   private isOver(): boolean {
-    return this.options.now() >= this.options.until
+    return this.options.now() >= this.until
   }
 
   async run(): Promise<Violation> {
@@ -112,63 +115,23 @@ class Shrinking {
     await this.applyWhilePossible(usualPlacement)
     await this.applyWhilePossible((run) => smallerOptions(run, system))
     await this.applyWhilePossible(certainFaults)
-    for (const seeds of SEEDS) {
-      this.seeds = seeds
-      do await this.shrinkUntilStable(system)
-      while (await this.replaceFault())
-    }
+    await this.withinShare(SYSTEMATIC_SHARE, () => this.shrinkUntilStable(system))
+    this.best = await evolve(this.best, {
+      ...{ system, setUp: this.setUp },
+      findViolation: (runs) => this.findAmong(runs, this.until),
+    })
+    this.seeds = MOST_SEEDS
+    await this.withinShare(POLISH_SHARE, () => this.shrinkUntilStable(system))
     await this.chooseMostReliable()
     return this.best
   }
 
-  /**
-   * Often a fault only moves the system into the right state at the right time. Tries the run without each one, and with other
-   * times for the rest.
-   */
-  private async replaceFault(): Promise<boolean> {
-    const { run } = this.best
-    const { episodes } = run.schedule
-    if (episodes.length <= SMALL.episodes) return false
-    return this.tryRandomVariants(this.options.until, (chance) =>
-      shakeFaults(
-        withEpisodes(run, episodes.toSpliced(chance.int(0, episodes.length - 1), 1)),
-        chance,
-      ),
-    )
-  }
-
-  /** Many calls are often needed only so that one of them hits the right millisecond. A few that are close together do that too. */
-  private async gatherCalls(): Promise<void> {
-    const { run, calls } = this.best
-    if (calls.length <= SMALL.operations) return
-    const proving = this.proofCalls()
-    await this.tryRandomVariants(this.options.now() + 4 * this.mostMs, (chance) =>
-      withSetUp(gatherAtFaults(run, proving, SMALL.operations - 1, chance), this.setUp),
-    )
-  }
-
-  /** @param end ms */
-  private async tryRandomVariants(
-    end: number,
-    draw: (chance: Random) => RunRecord,
-  ): Promise<boolean> {
-    const { run, proof } = this.best
-    const { now, findViolation, catalog } = this.options
-    const candidates = function* (): Generator<RunRecord> {
-      for (let seed = run.seed; seed < run.seed + VARIANTS; seed++) {
-        const variant = { ...draw(random(seed).fork('variant')), seed }
-        if (isPossible(variant, catalog)) yield variant
-      }
-    }
-    const smaller = await findViolation(
-      candidates(),
-      proof.anomaly.type,
-      () => this.isOver() || now() >= end,
-    )
-    if (smaller === undefined) return false
-    this.best = smaller
-    this.kept++
-    return true
+  /** Gives a phase a share of the remaining time. */
+  private async withinShare(share: number, phase: () => Promise<void>): Promise<void> {
+    const { now, until } = this.options
+    this.until = Math.min(until, now() + (until - now()) * share)
+    await phase()
+    this.until = until
   }
 
   /**
@@ -190,17 +153,26 @@ class Shrinking {
 
   /** Plays several seeds and returns the violations that show the anomaly, that of the lowest seed first. */
   private async findAll(run: RunRecord): Promise<readonly Violation[]> {
-    if (!isPossible(run, this.options.catalog)) return []
     const seeds = Array.from({ length: STEADY_SEEDS }, (_, nth) => run.seed + nth)
     const found = await Promise.all(seeds.map((seed) => this.find({ ...run, seed }, 1)))
     return found.filter((violation) => violation !== undefined)
   }
 
   private find(run: RunRecord, seeds: number): Promise<Violation | undefined> {
-    const { now, until, findViolation } = this.options
-    const end = Math.min(until, now() + this.mostMs)
     const runs = Array.from({ length: seeds }, (_, nth) => ({ ...run, seed: run.seed + nth }))
-    return findViolation(runs, this.found.proof.anomaly.type, () => now() >= end)
+    return this.findAmong(runs, Math.min(this.until, this.options.now() + this.mostMs))
+  }
+
+  /** Plays the runs that are possible until one shows the anomaly. @param end ms */
+  private findAmong(runs: Iterable<RunRecord>, end: number): Promise<Violation | undefined> {
+    const { now, findViolation, catalog } = this.options
+    const possible = function* (): Generator<RunRecord> {
+      for (const run of runs) {
+        if (now() >= end) return
+        if (isPossible(run, catalog)) yield run
+      }
+    }
+    return findViolation(possible(), this.found.proof.anomaly.type, () => now() >= end)
   }
 
   private async shrinkUntilStable(system: System): Promise<void> {
@@ -212,7 +184,6 @@ class Shrinking {
       await this.keepRelevantCalls()
       await this.removeParts(({ schedule }) => schedule.episodes, withEpisodes)
       await this.applyWhilePossible(certainFaults)
-      await this.gatherCalls()
       await this.removeParts(({ schedule }) => schedule.calls ?? [], withCalls)
       await this.applyWhilePossible((run) => fewerNodes(run, system))
       await this.applyWhilePossible(fewerClients)
@@ -242,15 +213,9 @@ class Shrinking {
   /** Drops all calls after the last operation of the proof, because they cannot matter. */
   private async dropLaterCalls(): Promise<void> {
     const { run, calls } = this.best
-    const last = Math.max(...this.proofCalls().map(({ at }) => at))
+    const last = Math.max(...findProofCalls(this.best).map(({ at }) => at))
     const before = calls.filter(({ at }) => at <= last)
     if (before.length < calls.length) await this.tryCandidate(withCalls(run, before))
-  }
-
-  /** The calls of the proof. */
-  private proofCalls(): readonly PlannedCall[] {
-    const { calls, proof } = this.best
-    return calls.filter(({ index }) => proof.anomaly.ops.includes(index))
   }
 
   /**
@@ -260,7 +225,7 @@ class Shrinking {
    */
   private async keepRelevantCalls(): Promise<void> {
     const { run, calls } = this.best
-    const proving = this.proofCalls()
+    const proving = findProofCalls(this.best)
     const keys = new Set(proving.map(({ key }) => key))
     const related = calls.filter(({ key }) => keys.has(key))
     const isLess = (some: readonly PlannedCall[]) => some.length > 0 && some.length < calls.length

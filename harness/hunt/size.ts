@@ -22,3 +22,15 @@ const counted = (count: number, what: string): string => `${count} ${what}${coun
 
 /** A run of this size is easy to understand. */
 export const SMALL: Pick<RunSize, 'operations' | 'episodes'> = { operations: 10, episodes: 3 }
+
+export const isSmall = (violation: Violation): boolean => {
+  const { operations, episodes } = measureRun(violation)
+  return operations <= SMALL.operations && episodes <= SMALL.episodes
+}
+
+/** How far a run is from being small, for comparisons. A fault episode counts as much as a few operations. */
+export const measureExcess = (violation: Violation): number => {
+  const { operations, episodes } = measureRun(violation)
+  const faults = (Math.max(0, episodes - SMALL.episodes) * SMALL.operations) / SMALL.episodes
+  return Math.max(0, operations - SMALL.operations) + faults
+}

@@ -208,15 +208,21 @@ const fitContainers = (
 export const wordsOf = ({ containers }: HuntTarget) =>
   containers && { words: containers.words, variables: containers.variables }
 
-/** Runs that are shorter and have fewer operations, and so are easier to understand. Never ends. */
+/**
+ * Runs that are shorter and have fewer operations than this one, and so are easier to understand. Most have its workload and its
+ * options, without which the anomaly may be impossible. Never ends.
+ */
 export const drawSmallerTrials = function* (
   target: HuntTarget,
-  from: number,
+  { seed: from, workload, systemOptions }: RunRecord,
   catalog: Catalog,
 ): Generator<RunRecord, never> {
   const timeLimitS = Math.max(1, target.timeLimitS / SMALLER)
-  for (let seed = from; ; seed++)
-    yield { ...drawTrial({ ...target, timeLimitS }, seed, catalog), rate: LOW_RATE }
+  const similar = [{ workload }, { workload, options: { ...systemOptions, ...target.options } }, {}]
+  for (let seed = from; ; seed++) {
+    const run = drawTrial({ ...target, ...similar[seed % 3], timeLimitS }, seed, catalog)
+    yield { ...run, rate: LOW_RATE }
+  }
 }
 
 interface Configuration {
