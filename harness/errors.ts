@@ -32,6 +32,14 @@ export class EnvironmentError extends Error {
  */
 export class BrokenClient extends EnvironmentError {}
 
+/** A run that never ended, or that ended the process that played it. Other runs may still succeed. */
+export class LostRun extends EnvironmentError {}
+
+/** A run that was taken back from a queue, because the time is over or the user has interrupted the command. */
+export class WithdrawnRun extends Error {
+  override readonly message = 'no worker played the run in time'
+}
+
 /**
  * Unusable input from the user: one line that names the place, what was found and what was expected. Exit code 254.
  */

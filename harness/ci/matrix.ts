@@ -7,7 +7,7 @@ import { exitCodes } from '../errors.ts'
 import { Progress } from '../run/progress.ts'
 import { version } from '../version.ts'
 import type { Case } from './case.ts'
-import { CasePool } from './case-pool.ts'
+import { CasePool, type PlayCase } from './case-pool.ts'
 import type { CiConfig } from './config.ts'
 import { Events } from './events.ts'
 import { runCases } from './runner.ts'
@@ -15,6 +15,14 @@ import { sampleCases } from './sample.ts'
 import type { Shard } from './shard.ts'
 import { TimeBudget } from './time-budget.ts'
 import { worstExitCode } from './verdict.ts'
+
+/** The workers of a queue. */
+export interface RemoteCases {
+  readonly play: PlayCase
+  readonly widthFor: (cluster: Case['cluster']) => number
+  /** Interrupts the running cases, and takes the others back. */
+  readonly stop: () => void
+}
 
 export interface Matrix {
   /** The configuration file and its content. */
@@ -30,6 +38,8 @@ export interface Matrix {
   /** Whether to show progress, and a function that receives each JSON event line. */
   readonly quiet: 'quiet' | 'loud'
   readonly print: (line: string) => void
+  /** Absent: the cases run on this machine. */
+  readonly remote?: RemoteCases | undefined
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
 }
@@ -38,27 +48,31 @@ export interface Matrix {
 const BUDGET = { budgetMs: 60_000, memoryBytes: 2 ** 31 }
 
 export const playMatrix = async (options: Matrix): Promise<CiRecord> => {
-  const { source, config, cases, matrix, shard, folder, signal } = options
+  const { source, config, cases, matrix, shard, folder, remote, signal } = options
   const startedAt = wallTime().toISOString()
   const timeBudget = new TimeBudget(config.budget)
-  const jobs = {
-    sim: config.jobs ?? availableParallelism(),
-    vm: config.jobs ?? availableParallelism(),
-    docker: config.jobs ?? 1,
-    own: config.jobs ?? 1,
-  }
+  const cores = availableParallelism()
+  const widthFor =
+    remote?.widthFor ??
+    ((cluster: Case['cluster']) => config.jobs ?? (['sim', 'vm'].includes(cluster) ? cores : 1))
+  const countJobs = () => ({
+    ...{ sim: widthFor('sim'), vm: widthFor('vm') },
+    ...{ docker: widthFor('docker'), own: widthFor('own') },
+  })
   const ending = AbortSignal.any([signal, timeBudget.end])
-  const players = new CasePool(ending, Math.max(jobs.sim, jobs.docker))
+  const players = new CasePool(ending, config.jobs ?? cores)
+  if (remote) ending.addEventListener('abort', remote.stop)
   const progress = new Progress(options.quiet)
   const events = new Events(folder, () => timeBudget.tookMs(), progress, options.print)
   const part = shard === undefined ? {} : { shard }
   events.emit({ event: 'begin', cases: cases.length, matrix, ...part })
   try {
     const { budget: budgetMs, seed } = config
+    const jobs = countJobs()
     const order = budgetMs === undefined ? cases : sampleCases(cases, { seed, budgetMs, jobs })
     const played = await runCases({
-      ...{ cases: order, config, timeBudget, signal, folder, jobs, budget: BUDGET },
-      play: players.play,
+      ...{ cases: order, config, timeBudget, signal, folder, widthFor, budget: BUDGET },
+      play: (remote ?? players).play,
       store: join(folder, ciFiles.runs),
       emit: events.emit,
     })
@@ -81,7 +95,9 @@ export const playMatrix = async (options: Matrix): Promise<CiRecord> => {
       ...part,
       matrix,
       ...(budgetMs === undefined ? {} : { budgetMs }),
-      ...(left.length === 0 ? {} : { neededMs: Math.round(timeBudget.neededMs(left, jobs)) }),
+      ...(left.length === 0
+        ? {}
+        : { neededMs: Math.round(timeBudget.neededMs(left, countJobs())) }),
       problems,
       code: events.failure === undefined ? code : worstExitCode(code, exitCodes.environment),
       cases: [...records],

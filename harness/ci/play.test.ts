@@ -23,7 +23,7 @@ afterAll(() => rmSync(store, { recursive: true }))
 const played = async (job: Pick<CaseJob, 'given' | 'request' | 'finding'>, signal: AbortSignal) => {
   const players = new CasePool(signal, 1)
   const budget = { budgetMs: 60_000, memoryBytes: 1e9 }
-  const answer = await players.play({ ...job, cluster: 'sim', store, budget })
+  const answer = await players.play({ ...job, name: 'a', cluster: 'sim', store, budget })
   await players.end()
   if (answer.kind !== 'played') throw new Error(answer.message)
   return answer

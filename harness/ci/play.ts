@@ -19,6 +19,7 @@ import { listChangedInputs } from '../vm/machine.ts'
 import { RUN_SUMMARY, removeLargeFiles } from './artifacts.ts'
 
 export interface CaseJob {
+  readonly name: string
   readonly given: GivenSystem
   readonly request: TestRequest
   readonly cluster: 'docker' | 'sim' | 'vm' | 'own'

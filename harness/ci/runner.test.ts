@@ -20,7 +20,7 @@ const run = async (
   const records = await runCases({
     cases,
     config: { retries: 2, again: 3, unfinished: 'unknown' },
-    jobs: { docker: 1, own: 1, vm: 1, sim: 2 },
+    widthFor: (cluster) => (cluster === 'sim' ? 2 : 1),
     signal: new AbortController().signal,
     play: async (job) => {
       jobs.push(job)

@@ -7,6 +7,7 @@ import type { CaseRecord } from '../../results/ci/record.ts'
 import { monotonicMs } from '../clock.ts'
 import { exitCodes } from '../errors.ts'
 import { countViolations } from '../judge/violation-share.ts'
+import { keepBusy } from '../promises.ts'
 import type { TestRequest } from '../run/request.ts'
 import { removeLargeFiles } from './artifacts.ts'
 import type { Case } from './case.ts'
@@ -20,8 +21,8 @@ import { type EndedCase, recordCase, recordCaseNotRun } from './verdict.ts'
 export interface RunnerOptions {
   readonly cases: readonly Case[]
   readonly config: Pick<CiConfig, 'retries' | 'again' | 'unfinished'>
-  /** Number of parallel cases. */
-  readonly jobs: Readonly<Record<Case['cluster'], number>>
+  /** Number of parallel cases. Changes when workers come and go. */
+  readonly widthFor: (cluster: Case['cluster']) => number
   readonly timeBudget: TimeBudget
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
@@ -44,16 +45,15 @@ export const runCases = async (running: RunnerOptions): Promise<readonly CaseRec
 
 const inBatches = async (
   all: readonly Attempts[],
-  { jobs }: RunnerOptions,
+  { widthFor }: RunnerOptions,
   step: (one: Attempts) => Promise<void>,
 ): Promise<void> => {
   for (const batch of groupByCluster(all)) {
     let next = 0
-    const work = async (): Promise<void> => {
-      for (let one = batch[next++]; one !== undefined; one = batch[next++]) await step(one)
-    }
-    const most = Math.min(jobs[batch[0]!.one.cluster], batch.length)
-    await Promise.all(Array.from({ length: most }, work))
+    await keepBusy(
+      () => widthFor(batch[0]!.one.cluster),
+      () => (next < batch.length ? step(batch[next++]!) : undefined),
+    )
   }
 }
 
@@ -116,6 +116,8 @@ class Attempts {
     const { timeBudget, emit, folder } = running
     emit({ event: 'case-begin', name: one.name, cluster: one.cluster, command: one.command })
     const answer = await this.runWithRetries()
+    if (answer.kind === 'withdrawn')
+      return this.recordIfRefused() ?? this.leftOut('not run:', 'was over')
     timeBudget.recordDuration(one, monotonicMs() - this.begun)
     const ended = { answer, tookMs: monotonicMs() - this.begun, retried: this.retried }
     const record = recordCase(one, ended, folder)
@@ -166,8 +168,16 @@ class Attempts {
   private job(request: TestRequest): CaseJob {
     const { one, running } = this
     const { store, budget } = running
-    const { given, cluster, finding } = one
-    return { given, request, cluster, store, budget, ...(finding === undefined ? {} : { finding }) }
+    const { name, given, cluster, finding } = one
+    return {
+      name,
+      given,
+      request,
+      cluster,
+      store,
+      budget,
+      ...(finding === undefined ? {} : { finding }),
+    }
   }
 }
 
@@ -179,5 +189,7 @@ const repeatSchedule = (
 ): TestRequest => {
   const { template: _, ...rest } = request
   const seed = cluster === 'sim' || cluster === 'vm' ? run.seed + nth : run.seed
-  return { ...rest, workload: run.workload, faults: [], planFile: `${folder}/run.json`, seed }
+  // A worker on another machine cannot read the file.
+  const plan = { planFile: `${folder}/run.json`, schedule: run.schedule }
+  return { ...rest, ...plan, workload: run.workload, faults: [], seed }
 }

@@ -71,6 +71,7 @@ const describeRun = ({ name, place, workload, faults, command, cluster, request 
 const failed = {
   usage: { result: 'error', outcome: 'malformed', code: exitCodes.usage },
   environment: { result: 'error', outcome: 'environment', code: exitCodes.environment },
+  withdrawn: { result: 'unknown', outcome: 'not-run', code: exitCodes.unknown },
   bug: { result: 'error', outcome: 'bug', code: exitCodes.bug },
 } as const
 

@@ -10,7 +10,8 @@ export const STOP = 'schism ci: stop'
 
 export type CaseAnswer =
   | ({ readonly kind: 'played' } & PlayedCase)
-  | { readonly kind: 'usage' | 'environment' | 'bug'; readonly message: string }
+  /** `withdrawn`: no worker of the queue began it in time. */
+  | { readonly kind: 'usage' | 'environment' | 'bug' | 'withdrawn'; readonly message: string }
 
 const loading = loadCatalog()
 const stopping = new AbortController()

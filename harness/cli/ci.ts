@@ -15,7 +15,11 @@ import { makeFolder, type OutputFormat, publishReports } from '../ci/reports.ts'
 import { parseShard, selectShard } from '../ci/shard.ts'
 import { missing } from '../cluster/docker/require-engine.ts'
 import type { ExitCode } from '../errors.ts'
+import { listCaseFiles } from '../queue/inputs.ts'
+import { playCasesOn } from '../queue/remote.ts'
+import { Progress } from '../run/progress.ts'
 import { type Arguments, type Command, jsonOption, valueOption } from './command.ts'
+import { queueOption, withQueueOption } from './queue-option.ts'
 
 export const ciCommand: Command = {
   command: 'ci [config]',
@@ -43,6 +47,7 @@ export const ciCommand: Command = {
       'where to run entries that do not say it: docker, sim, or auto (Docker if available)',
       { choices: ['docker', 'sim', 'vm', 'auto'] },
     ),
+    queue: queueOption,
     output: valueOption('folder for reports and runs', { default: 'results/ci' }),
     json: { ...jsonOption, conflicts: ['events', 'tap'] },
     events: {
@@ -59,6 +64,7 @@ export const ciCommand: Command = {
       'ci --shard 1/3 --output results/ci-1',
       'the first of three shards; "schism merge" combines them',
     ],
+    ['ci --queue redis://queue.internal', 'on all machines that run "schism worker"'],
   ],
   run: runMatrix,
 }
@@ -69,7 +75,8 @@ async function runMatrix(args: Arguments, signal: AbortSignal): Promise<ExitCode
   const part = args.text('shard')
   const shard = part === undefined ? undefined : parseShard(part)
   const catalog = await loadCatalog()
-  const hasEngine = (await missing()) === undefined
+  // With an address, the workers' engines count, and not this machine's.
+  const hasEngine = Boolean(args.text('queue')) || (await missing()) === undefined
   const cases = await makeCases({
     ...{ source: path, config, catalog, hasEngine, resolvePath },
     warn: (line) => console.error(`schism: ${line}`),
@@ -77,17 +84,24 @@ async function runMatrix(args: Arguments, signal: AbortSignal): Promise<ExitCode
   const folder = resolve(args.text('output')!)
   makeFolder(folder)
   const how = parseOutputFormat(args)
-  const record = await playMatrix({
-    source: path,
-    config,
-    cases: shard === undefined ? cases : selectShard(cases, shard),
-    matrix: cases.length,
-    ...(shard === undefined ? {} : { shard }),
-    folder,
-    quiet: args.flag('quiet') || how !== 'text' ? 'quiet' : 'loud',
-    print: how === 'events' ? (line) => console.log(line) : () => {},
-    signal,
+  const chosen = shard === undefined ? cases : selectShard(cases, shard)
+  const quiet = args.flag('quiet') || how !== 'text' ? 'quiet' : 'loud'
+  const progress = new Progress(quiet)
+  const describeSession = () => ({
+    title: `schism ci ${path}`,
+    clusters: [...new Set(chosen.map(({ cluster }) => cluster))],
+    files: chosen.flatMap(listCaseFiles),
+    jobs: config.jobs,
+    printLine: (line: string) => progress.printLine(line),
   })
+  const record = await withQueueOption(args, describeSession, (coordinator) =>
+    playMatrix({
+      ...{ source: path, config, cases: chosen, matrix: cases.length, folder, quiet, signal },
+      ...(shard === undefined ? {} : { shard }),
+      remote: coordinator && playCasesOn(coordinator),
+      print: how === 'events' ? (line) => console.log(line) : () => {},
+    }),
+  )
   return publishReports(record, folder, how, process.env)
 }
 

@@ -16,7 +16,7 @@ import {
 
 export const serveCommand: Command = {
   command: 'serve',
-  describe: 'browse, compare and watch runs in a browser, until Ctrl-C',
+  describe: 'browse, compare and watch runs and campaigns in a browser, until Ctrl-C',
   options: {
     port: valueOption('port; 0 for any free port', { default: '8008' }),
     host: valueOption('address to listen on; by default only this machine can connect', {
@@ -26,6 +26,7 @@ export const serveCommand: Command = {
       type: 'boolean',
       describe: 'allow the page to check runs again; otherwise it is read-only',
     },
+    queue: valueOption("also show BullMQ's dashboard of this queue: redis://HOST:PORT"),
     store: storeOption,
     ...budgetOptions,
     json: { ...jsonOption, describe: 'print one JSON document when the server is ready' },
@@ -43,7 +44,10 @@ async function serveRuns(args: Arguments, signal: AbortSignal): Promise<ExitCode
   const host = args.text('host')!
   const changes = args.flag('allow-changes') ? 'allowed' : 'refused'
   const port = args.whole('port', 0, 65_535)!
+  const queue = args.text('queue')
+  const board = queue && (await (await import('../serve/dashboard.ts')).openDashboard(queue))
   const served = await serve({
+    ...(board && { dashboard: board.answer }),
     ...{ store, host, port, changes },
     index: new RunIndex(store),
     budget: parseBudget(args),
@@ -64,5 +68,6 @@ async function serveRuns(args: Arguments, signal: AbortSignal): Promise<ExitCode
   }
   await new Promise<void>((end) => signal.addEventListener('abort', () => end(), { once: true }))
   await served.close()
+  if (board) board.close()
   return exitCodes.valid
 }

@@ -2,11 +2,11 @@
 import { resolve } from 'node:path'
 import type { Options } from 'yargs'
 import { monotonicMs } from '../clock.ts'
-import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { EnvironmentError, type ExitCode, exitCodes, UsageError } from '../errors.ts'
 import { ContainerPlayers, readTrial } from '../hunt/container-players.ts'
 import { minimizeExactly, playVariant } from '../hunt/containers.ts'
 import { findFirst } from '../hunt/players.ts'
+import { playRunsHere } from '../hunt/run-place.ts'
 import { describeSize } from '../hunt/size.ts'
 import type { HuntTarget } from '../hunt/trial.ts'
 import { violationOf } from '../hunt/violation.ts'
@@ -67,10 +67,8 @@ export const shrinkRun = async (
     timeLimitS: run.timeLimitS,
     containers,
   }
-  const players = new ContainerPlayers({
-    ...{ ...opened, target, hasSeeds: true },
-    createEnvironment: (one) => machine ?? simulatedEnvironment(one),
-  })
+  const place = playRunsHere(opened.found, { ...opened, machine })
+  const players = new ContainerPlayers({ ...opened, target, place, hasSeeds: true })
   players.addResult(result)
   const keep = args.text('keep')
   const settings = { ...opened, target, players, shrinkMs, findings: keep && resolve(keep) }

@@ -35,7 +35,7 @@ export const compareVersions = (a: string, b: string): number =>
 export const UNKNOWN_VERSION = 'custom-image'
 
 /** The newest version that is meant: `3.5` stands for `3.5.30`. @throws UsageError if there is none */
-const findVersion = (system: System, asked: string): string => {
+export const findVersion = (system: System, asked: string): string => {
   if (asked === UNKNOWN_VERSION) return system.version
   const all = versionsOf(system)
   const isMeant = (one: string) => one.startsWith(`${asked}.`) || one.startsWith(`${asked}+`)

@@ -1,27 +1,22 @@
-/** Plays the trials of a hunt in containers. A run reuses the containers of the one before where the system allows it. */
+/** Plays the trials of a hunt that is not simulated, and reads their stored runs. */
 
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Verdict } from '../../checkers/checker.ts'
 import { lacksFault } from '../../checkers/stats.ts'
-import { formatReplayCommand } from '../../results/report/console.ts'
 import { nodeLogs } from '../../results/report/node-logs.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { EXECUTED, executedSchedule } from '../../results/schedule.ts'
 import { files, pointLatest, runFolder } from '../../results/store.ts'
 import type { Catalog } from '../catalog.ts'
 import { monotonicMs } from '../clock.ts'
-import { realEnvironment } from '../cluster/cluster.ts'
-import { dockerCluster } from '../cluster/docker/docker.ts'
-import { ReusedClusters } from '../cluster/reuse.ts'
-import { EnvironmentError } from '../errors.ts'
+import { EnvironmentError, LostRun, WithdrawnRun } from '../errors.ts'
 import { loadHistory } from '../judge/input.ts'
-import type { Budget } from '../judge/limits.ts'
-import { Progress } from '../run/progress.ts'
-import { type RunOptions, type RunResult, runTest } from '../run/run.ts'
+import type { RunResult } from '../run/run.ts'
 import { readJson } from '../schedule/read.ts'
 import { Guide, listSituations } from './guide.ts'
-import { summarizeTrial } from './summary.ts'
+import type { RunPlace } from './run-place.ts'
+import { describeRun, summarizeTrial } from './summary.ts'
 import { drawTrial, type HuntTarget, type Trial } from './trial.ts'
 import { type Violation, violationOf } from './violation.ts'
 import type { PlayedTrial } from './worker.ts'
@@ -29,36 +24,29 @@ import type { PlayedTrial } from './worker.ts'
 export interface ContainerPlayersOptions {
   readonly target: HuntTarget
   readonly catalog: Catalog
-  /** Number of clusters at the same time. */
-  readonly threads: number
+  readonly place: RunPlace
   /** Whether the user chose the seeds. Then each run depends on its seed alone. */
   readonly hasSeeds: boolean
   /** Folder of all runs. */
   readonly store: string
-  readonly budget: Budget
   /** Shows a line to the user. */
   readonly printLine: (line: string) => void
   /** Aborts when the user interrupts the hunt. */
   readonly signal: AbortSignal
-  /** Where a run takes place; absent: in containers. */
-  readonly createEnvironment?: (run: RunRecord) => RunOptions['environment']
 }
 
 /** After this many failures in a row, the next run would fail too. */
 const MOST_FAILURES = 3
 
 export class ContainerPlayers {
-  readonly threads: number
   private readonly guide: Guide
   /** The stored runs that have a violation, by id. */
   private readonly results = new Map<string, RunResult>()
   /** The ids of the runs that were played in search of one anomaly. */
   private readonly candidates: string[] = []
   private failures = 0
-  private readonly clusters = new ReusedClusters(dockerCluster)
 
   constructor(private readonly options: ContainerPlayersOptions) {
-    this.threads = options.threads
     this.guide = new Guide(options.target, options.catalog)
   }
 
@@ -91,7 +79,11 @@ export class ContainerPlayers {
   /** Plays a run once and looks for an anomaly of this type. */
   async findViolation(run: RunRecord, anomaly: string): Promise<Violation | 'valid' | 'invalid'> {
     this.candidates.push(run.id)
-    const trial = await this.play(run)
+    const trial = await this.play(run).catch((error: unknown) => {
+      if (error instanceof LostRun || error instanceof WithdrawnRun) return undefined
+      throw error
+    })
+    if (trial === undefined) return 'invalid'
     const violation = violationOf(trial, anomaly)
     const problem = trial.outcome === 'failed' ? trial.simulated.problems[0] : undefined
     this.options.printLine(
@@ -121,9 +113,9 @@ export class ContainerPlayers {
     if (existsSync(runFolder(store, run.id))) pointLatest(store, run.id)
   }
 
-  /** Removes the containers. */
-  close(): Promise<void> {
-    return this.clusters.close()
+  /** Runs at the same time. */
+  get threads(): number {
+    return this.options.place.width()
   }
 
   /** The stored run of a violation. */
@@ -132,24 +124,11 @@ export class ContainerPlayers {
   }
 
   private async play(planned: RunRecord): Promise<Trial> {
-    const { catalog, store, budget, signal, createEnvironment } = this.options
-    const folder = runFolder(store, planned.id)
-    const command =
-      planned.cluster === 'vm'
-        ? formatReplayCommand(folder)
-        : `${planned.command} --plan ${join(folder, files.run)}`
-    const result = await runTest({
-      run: { ...planned, command },
-      ...{ catalog, store, budget, signal },
-      environment: createEnvironment?.(planned) ?? realEnvironment(this.clusters),
-      reportMode: 'report-unless-valid',
-      progress: new Progress('quiet'),
-    })
+    const { place, signal } = this.options
+    const result = await place.play(planned)
     // What was found before an interrupt is known; an interrupted run is not.
     signal.throwIfAborted()
     const trial = await readTrial(result)
-    // Whatever went wrong must not last.
-    if (trial.outcome === 'failed') await this.clusters.close()
     if (trial.outcome === 'violation') this.results.set(planned.id, result)
     return trial
   }
@@ -186,10 +165,4 @@ const outcomeOf = ({ outcome, checkers, problems }: VerdictRecord): Trial['outco
     (checker) => checker.valid === 'unknown' && !lacksFault(checker as Verdict),
   )
   return isUnknown ? 'unknown' : 'valid'
-}
-
-const describeRun = ({ workload, nodes, timeLimitS, concurrency, schedule }: RunRecord): string => {
-  const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
-  const load = schedule.calls ? `${schedule.calls.length} operations` : `${concurrency} clients`
-  return `${workload}, ${nodes} nodes, ${load}, ${timeLimitS} s, ${faults.join(', ') || 'no faults'}`
 }

@@ -12,18 +12,18 @@ import type { System } from '../plugin/system.ts'
 import type { ResolvedSystem } from '../user-systems/resolve.ts'
 import type { ContainerPlayers } from './container-players.ts'
 import { changeRun } from './guide.ts'
-import type { HuntResult } from './hunt.ts'
 import { type KeptRun, keepStored, type MinimizedViolation } from './keep.ts'
 import { minimizeByRepeating } from './repeat.ts'
 import { shrinkExactly } from './shrink-exactly.ts'
 import type { ContainerTarget, HuntTarget } from './trial.ts'
 import type { Violation } from './violation.ts'
 
-/** Finds out which faults this machine and the system support. */
+/** Finds out which faults the system and this machine support. @param ofWorkers the abilities of other machines instead */
 export const findContainerTarget = async (
   { system, words, variables, cluster }: ResolvedSystem,
   faults?: readonly string[],
   isMachine = false,
+  ofWorkers?: readonly string[],
 ): Promise<ContainerTarget> => {
   if (cluster !== undefined)
     return {
@@ -32,10 +32,12 @@ export const findContainerTarget = async (
       variables,
       isOwn: true,
     }
-  const support = isMachine ? [] : await dockerCluster.support()
+  const support = isMachine || ofWorkers ? [] : await dockerCluster.support()
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
   if (!hasData(system)) lacking.push('files', 'volume', 'disk-rate')
-  const usable = Object.keys(abilities).filter((ability) => !lacking.includes(ability))
+  const usable = ((!isMachine && ofWorkers) || Object.keys(abilities)).filter(
+    (ability) => !lacking.includes(ability),
+  )
   return { abilities: usable, words, variables, ...(isMachine && { isMachine }) }
 }
 
@@ -104,7 +106,7 @@ export const minimizeExactly = async (
 
 /** Minimizes a violation and saves the smallest run. An interrupt ends this; what was found by then is saved. */
 export const minimizeInContainers = async (
-  hunted: HuntResult,
+  hunted: MinimizedViolation['hunted'],
   first: Violation,
   { target, catalog, players, shrinkMs, findings, signal }: ContainerMinimizeOptions,
 ): Promise<KeptRun> => {

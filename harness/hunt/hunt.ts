@@ -1,14 +1,16 @@
 /**
- * A hunt runs many trials, as many at a time as there are players, each with its own seed, until it finds a violation or reaches the end of the
+ * A hunt runs many trials, several at a time, each with its own seed, until it finds a violation or reaches the end of the
  * seeds or the time limit. If several trials have found one by then, the lowest seed counts.
  */
 import { monotonicMs } from '../clock.ts'
-import type { Players } from './players.ts'
+import { WithdrawnRun } from '../errors.ts'
+import { keepBusy } from '../promises.ts'
+import type { Hunter } from './hunter.ts'
 import type { TrialSummary } from './summary.ts'
 import type { Violation } from './violation.ts'
 
 export interface HuntOptions {
-  readonly players: Pick<Players, 'threads' | 'playSeed'>
+  readonly hunter: Pick<Hunter, 'width' | 'playSeed'>
   readonly seeds: { readonly from: number; readonly to: number }
   /** Time limit, ms. */
   readonly budgetMs: number
@@ -32,7 +34,7 @@ export interface HuntResult {
 
 /** @throws Error on a bug */
 export const hunt = async (options: HuntOptions): Promise<HuntResult> => {
-  const { seeds, budgetMs, players, until, signal, progress } = options
+  const { seeds, budgetMs, hunter, until, signal, progress } = options
   const begun = monotonicMs()
   const trials: TrialSummary[] = []
   const situations = new Set<string>()
@@ -47,25 +49,23 @@ export const hunt = async (options: HuntOptions): Promise<HuntResult> => {
     lastNew,
     violation: first,
   })
-  const work = async (): Promise<void> => {
-    try {
-      while (!isOver && next <= seeds.to && monotonicMs() - begun < budgetMs && !signal.aborted) {
-        const { summary, newSituations, violation } = await players.playSeed(next++)
-        trials.push(summary)
-        if (violation !== undefined && (first?.run.seed ?? Infinity) > violation.run.seed)
-          first = violation
-        if (newSituations.some((situation) => !situations.has(situation))) lastNew = trials.length
-        for (const situation of newSituations) situations.add(situation)
-        if (summary.outcome === 'violation' && until === 'violation') isOver = true
-        progress({ trials, tookMs: monotonicMs() - begun, situations, lastNew, violation: first })
-      }
-    } catch (error) {
-      // An interrupt ends the threads in the middle of their trials.
-      if (!signal.aborted) throw error
-    } finally {
-      isOver = true
-    }
+  const play = async (seed: number): Promise<void> => {
+    const { summary, newSituations, violation } = await hunter.playSeed(seed)
+    trials.push(summary)
+    if (violation !== undefined && (first?.run.seed ?? Infinity) > violation.run.seed)
+      first = violation
+    if (newSituations.some((situation) => !situations.has(situation))) lastNew = trials.length
+    for (const situation of newSituations) situations.add(situation)
+    if (summary.outcome === 'violation' && until === 'violation') isOver = true
+    progress({ trials, tookMs: monotonicMs() - begun, situations, lastNew, violation: first })
   }
-  await Promise.all(Array.from({ length: players.threads }, work))
+  await keepBusy(hunter.width, () => {
+    if (isOver || next > seeds.to || monotonicMs() - begun >= budgetMs || signal.aborted)
+      return undefined
+    return play(next++).catch((error: unknown) => {
+      // An interrupt ends the threads in the middle of their trials.
+      if (!signal.aborted && !(error instanceof WithdrawnRun)) throw error
+    })
+  })
   return hunted()
 }

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path'
 import type { ViolationShare } from '../../results/ci/record.ts'
-import { findingFiles, type HuntRecord } from '../../results/finding.ts'
+import { type FindingPlan, findingFiles, type HuntRecord } from '../../results/finding.ts'
 import { runFolder } from '../../results/store.ts'
 import type { Catalog } from '../catalog.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
@@ -31,6 +31,7 @@ export interface KeepOptions {
 }
 
 export interface KeptRun extends RunResult {
+  readonly plan: FindingPlan
   readonly record: HuntRecord
   /** Its folder in the findings folder. */
   readonly finding?: string
@@ -67,9 +68,9 @@ export const keepStored = (
   const plan = makeFinding(found.smallest.run, found.smallest.proof)
   const record = recordHunt(found)
   writeFinding(result.folder, plan, record)
-  if (findings === undefined) return { ...result, record }
+  if (findings === undefined) return { ...result, plan, record }
   const finding = saveFinding(result.folder, findings, plan, result.verdict)
-  return { ...result, record, finding }
+  return { ...result, plan, record, finding }
 }
 
 const recordHunt = ({ hunted, first, smallest, shrinkMs }: MinimizedViolation): HuntRecord => ({

@@ -41,7 +41,8 @@ export const minimizeViolation = async (
   for (let nth = 1; first !== undefined; nth++) {
     progress(first)
     const smallest = await shrink(first, begun + shareMs * Math.min(nth, MOST_FINDS))
-    if (best === undefined || measureExcess(smallest) < measureExcess(best.smallest)) best = { first, smallest }
+    if (best === undefined || measureExcess(smallest) < measureExcess(best.smallest))
+      best = { first, smallest }
     if (isSmall(best.smallest) || now() >= begun + limitMs) break
     // The last part of the time belongs to the smallest run so far.
     const searchEnd = Math.min(now() + shareMs / 2, begun + limitMs - shareMs)

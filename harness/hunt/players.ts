@@ -1,34 +1,54 @@
 /** Threads that play the trials of a hunt, and then the candidates for a smaller run. */
+import { EventEmitter } from 'node:events'
 import type { Piscina } from 'piscina'
 import type { RunRecord } from '../../results/run.ts'
+import { LostRun } from '../errors.ts'
 import { workerPool } from '../worker-pool.ts'
-import type { FocusChooser } from './focus.ts'
+import type { Focus } from './focus.ts'
 import type { HuntTarget } from './trial.ts'
 import type { Violation } from './violation.ts'
-import type { PlayedTrial, TrialTask } from './worker.ts'
+import type { PlayedTrial, ReplayedTrial, TrialTask } from './worker.ts'
+
+/** A simulation that takes longer is in an endless loop of the tested program, ms. */
+const TRIAL_MS = 180_000
 
 export class Players {
-  private readonly pool: Piscina<TrialTask, PlayedTrial | Violation | undefined>
+  private readonly pool: Piscina<TrialTask, PlayedTrial | ReplayedTrial>
 
-  /**
-   * @param signal ends all threads at once; what they play is rejected
-   * @param chooser absent: every run depends on its seed alone
-   */
+  /** @param signal ends all threads at once; what they play is rejected */
   constructor(
     target: HuntTarget,
     readonly threads: number,
     private readonly signal: AbortSignal,
-    private readonly chooser?: FocusChooser,
   ) {
     this.pool = workerPool(new URL('./worker.js', import.meta.url), { threads, data: target })
     signal.addEventListener('abort', () => void this.close(), { once: true })
   }
 
-  /** @throws Error on a bug in a checker */
-  async playSeed(seed: number): Promise<PlayedTrial> {
-    const played = (await this.pool.run({ seed, focus: this.chooser?.choose(seed) })) as PlayedTrial
-    this.chooser?.learn(played.summary, played.newSituations)
-    return played
+  /** @throws Error on a bug in a checker; LostRun if the run does not end */
+  playTrial(seed: number, focus: Focus | undefined): Promise<PlayedTrial> {
+    return this.play({ seed, focus }) as Promise<PlayedTrial>
+  }
+
+  /** Plays a run once and looks for an anomaly of this type. */
+  replay(run: RunRecord, anomaly: string): Promise<ReplayedTrial> {
+    return (this.play({ run, anomaly }) as Promise<ReplayedTrial>).catch((error: unknown) => {
+      if (error instanceof LostRun) return 'invalid'
+      throw error
+    })
+  }
+
+  private async play(task: TrialTask): Promise<PlayedTrial | ReplayedTrial> {
+    const late = new EventEmitter()
+    const timer = setTimeout(() => late.emit('abort'), TRIAL_MS)
+    try {
+      return await this.pool.run(task, { signal: late })
+    } catch (error) {
+      if ((error as Error).name !== 'AbortError') throw error
+      throw new LostRun(`the run did not end within ${TRIAL_MS / 60_000} min`)
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
   /**
@@ -41,8 +61,10 @@ export class Players {
     isOver: () => boolean,
   ): Promise<Violation | undefined> {
     try {
-      const play = (run: RunRecord) => this.pool.run({ run, anomaly })
-      return (await findFirst(runs, this.threads, isOver, play)) as Violation | undefined
+      return await findFirst(runs, this.threads, isOver, async (run) => {
+        const played = await this.replay(run, anomaly)
+        return typeof played === 'string' ? undefined : played
+      })
     } catch (error) {
       if (this.signal.aborted) return undefined
       throw error

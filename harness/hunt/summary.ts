@@ -1,6 +1,7 @@
 /** The summary of a trial, which is small enough to pass thousands between threads. */
 import { type Episode, readEpisodes } from '../../checkers/shared/fault-events.ts'
 import { readRunEvents } from '../../results/report/run-events.ts'
+import type { RunRecord } from '../../results/run.ts'
 import type { Trial } from './trial.ts'
 
 export interface TrialSummary {
@@ -68,3 +69,24 @@ const areTogether = (one: Episode, other: Episode): boolean =>
 
 const isDuring = (time: number, { installedAt, healedAt }: Episode): boolean =>
   time >= installedAt! && time < (healedAt ?? Number.POSITIVE_INFINITY)
+
+export const describeRun = ({
+  workload,
+  nodes,
+  timeLimitS,
+  concurrency,
+  schedule,
+}: RunRecord): string => {
+  const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
+  const load = schedule.calls ? `${schedule.calls.length} operations` : `${concurrency} clients`
+  return `${workload}, ${nodes} nodes, ${load}, ${timeLimitS} s, ${faults.join(', ') || 'no faults'}`
+}
+
+/** The summary of a run that has no result. */
+export const summarizeLostRun = (
+  { seed, workload, nodes }: RunRecord,
+  says: string,
+): TrialSummary => ({
+  ...{ seed, workload, nodes, says, outcome: 'failed' },
+  ...{ simulatedS: 0, operations: 0, faults: {}, together: {} },
+})

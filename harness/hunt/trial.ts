@@ -158,10 +158,7 @@ export const drawTrial = (target: HuntTarget, seed: number, catalog: Catalog): R
     // Overlapping faults may prevent each other from taking effect.
     lenientFaults: kind !== 'turns' || containers !== undefined,
     system: target.system,
-    ...(!containers?.isOwn && {
-      cluster: containers === undefined ? ('sim' as const) : ('docker' as const),
-    }),
-    ...{ ...wordsOf(target), ...defined({ systemVersion, image }) },
+    ...{ ...wordsOf(target), ...defined({ systemVersion, image, cluster: clusterOf(target) }) },
     timeLimitS: target.timeLimitS + quietS,
     operationTimeoutMs: OPERATION_TIMEOUT_MS,
   }
@@ -181,7 +178,6 @@ const fitMachine = (request: RunRequest, target: HuntTarget, catalog: Catalog): 
   const abilities = faults.flatMap((name) => find('fault', catalog.faults, name).needs)
   return {
     ...request,
-    cluster: 'vm',
     rate: Math.min(request.rate!, MACHINE_RATE),
     machine: { abilities },
   }
@@ -202,6 +198,12 @@ const fitContainers = (
     ? episodes
     : episodes.filter((one) => isPossible(one) && one.when === undefined && one.until === undefined)
   return { episodes: [...withoutConflicts(possible, faults)] }
+}
+
+/** Where the runs take place; undefined if the system brings its own cluster. */
+export const clusterOf = ({ containers }: HuntTarget): RunSpec['cluster'] | undefined => {
+  if (containers === undefined) return 'sim'
+  return containers.isOwn ? undefined : containers.isMachine ? 'vm' : 'docker'
 }
 
 /** How the user wrote a system that runs in containers: the command that repeats a run contains it. */

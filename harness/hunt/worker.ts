@@ -20,6 +20,9 @@ export interface PlayedTrial {
   readonly violation: Violation | undefined
 }
 
+/** `invalid`: the run has no verdict on the anomaly. */
+export type ReplayedTrial = Violation | 'valid' | 'invalid'
+
 /** Limit for the checkers of a candidate, ms. One that takes longer is no simplification. */
 const CANDIDATE_MS = 3000
 
@@ -27,10 +30,12 @@ const target = workerData as HuntTarget
 const loading = loadCatalog()
 const met = new Set<string>()
 
-export default async (task: TrialTask): Promise<PlayedTrial | Violation | undefined> => {
+export default async (task: TrialTask): Promise<PlayedTrial | ReplayedTrial> => {
   const catalog = await loading
-  if ('run' in task)
-    return violationOf(await playTrial(task.run, catalog, CANDIDATE_MS), task.anomaly)
+  if ('run' in task) {
+    const trial = await playTrial(task.run, catalog, CANDIDATE_MS)
+    return violationOf(trial, task.anomaly) ?? (trial.outcome === 'failed' ? 'invalid' : 'valid')
+  }
   try {
     const run = drawTrial({ ...target, ...task.focus }, task.seed, catalog)
     const trial = await playTrial(run, catalog)

@@ -135,7 +135,8 @@ export const findDifferences = (plan: FindingPlan, catalog: Catalog): readonly s
   ]
 }
 
-const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): OptionValues => {
+/** The options of a finding that still exist. */
+export const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): OptionValues => {
   const known = findOptions(plan, catalog)
   return Object.fromEntries(Object.entries(plan.options).filter(([name]) => name in known))
 }

@@ -29,7 +29,7 @@ export const serve = async (options: ServeOptions): Promise<Served> => {
   const site = new Site(options)
   let gate: Gate = { token, host, port: options.port }
   const server = createServer((request, response) => {
-    void handle(request, response, { site, gate, failed: options.failed })
+    void handle(request, response, { ...options, site, gate })
   })
   try {
     const port = await listening(server, options)
@@ -65,16 +65,15 @@ const listening = (server: Server, { host, port }: ServeOptions): Promise<number
     server.listen(port, host, () => resolve((server.address() as AddressInfo).port))
   })
 
-interface Handling {
+interface Handling extends Pick<ServeOptions, 'failed' | 'dashboard'> {
   readonly site: Site
   readonly gate: Gate
-  readonly failed: (error: unknown) => void
 }
 
 const handle = async (
   request: IncomingMessage,
   response: ServerResponse,
-  { site, gate, failed }: Handling,
+  { site, gate, failed, dashboard }: Handling,
 ): Promise<void> => {
   const { method = '', url = '', headers } = request
   // No request needs a body.
@@ -88,7 +87,9 @@ const handle = async (
       response.setHeader('Set-Cookie', admission.cookie)
       response.setHeader('Location', admission.location)
       respond(response, method, failure(303, 'token accepted'))
-    } else {
+    } else if (dashboard && method !== 'POST' && /^\/queue(\/|$)/.test(admission.path))
+      dashboard(request, response)
+    else {
       const { path, query } = admission
       respond(response, method, await site.answer({ method, path, query }))
     }

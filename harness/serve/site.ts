@@ -3,6 +3,7 @@
  * on a thread of its own, one job at a time, so that the server keeps answering.
  */
 import { existsSync, readFileSync } from 'node:fs'
+import type { RequestListener } from 'node:http'
 import { join } from 'node:path'
 import type { RunDifference } from '../../results/archive/difference.ts'
 import type { RunIndex } from '../../results/archive/index.ts'
@@ -18,6 +19,7 @@ import type { Budget } from '../judge/limits.ts'
 import { JudgePool } from '../judge/pool.ts'
 import { workerPool } from '../worker-pool.ts'
 import { type Answer, failure, json } from './answer.ts'
+import { type CampaignsAnswer, showCampaigns } from './campaigns.ts'
 import { confinedFile, confinedRun } from './confine.ts'
 import { Followers } from './follow.ts'
 import { tablePage } from './query.ts'
@@ -29,6 +31,8 @@ export interface SiteOptions {
   /** Whether runs may be checked again, which writes their verdicts and reports. */
   readonly changes: 'allowed' | 'refused'
   readonly budget: Budget
+  /** Answers the requests below `/queue`; absent without `--queue`. */
+  readonly dashboard?: RequestListener | undefined
 }
 
 export interface Request {
@@ -65,6 +69,7 @@ export class Site {
     if (method === 'POST') return this.checkAgain(path, id)
     if (path === '/') return indexPage()
     if (path === '/api/runs') return json(tablePage(this.knownRows(), query))
+    if (path === '/api/campaigns') return json(this.campaigns())
     if (path === '/api/diff') return this.compare(query)
     if (first === 'api' && second === 'history') return this.configurationHistory(id)
     if (first === 'api' && second === 'runs') return this.runDetails(id, rest.join('/'))
@@ -75,6 +80,13 @@ export class Site {
     this.followers.close()
     this.pool.close()
     await this.background.destroy()
+  }
+
+  private campaigns(): CampaignsAnswer {
+    return {
+      ...showCampaigns(this.options.store),
+      hasDashboard: this.options.dashboard !== undefined,
+    }
   }
 
   private knownRows(): readonly RunRow[] {

@@ -3,56 +3,48 @@
  * behind: the next run removes them.
  */
 
-import { milliseconds, monotonicMs, realClock, sleep, wallTime } from '../../clock.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
-import type { Processes } from '../../plugin/capabilities/processes.ts'
-import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode, Member, Peer } from '../../plugin/members.ts'
 import { settleAll } from '../../promises.ts'
-import { type ClusterKind, type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
-import { clusterMembership, insideOnly } from '../membership.ts'
+import type { ClusterKind, ClusterRequest, RunningCluster } from '../cluster.ts'
 import { readVersions } from '../versions.ts'
 import { refuseMissing } from './abilities.ts'
 import { type Agent, startAgent } from './agent.ts'
 import type { PreparedImage } from './build.ts'
-import { runCommand } from './channel.ts'
-import { nodeClocks } from './clocks/clocks.ts'
-import { inspectNode } from './containers.ts'
-import { nodeDisks } from './disks/disks.ts'
-import { agentStorage, storageFor, syncVolumes } from './disks/storage.ts'
+import { agentStorage, storageFor } from './disks/storage.ts'
 import { describeEngine, type Engine, type EngineInfo, openEngine } from './engine.ts'
-import { nodeLogs } from './follow.ts'
 import { type Images, prepareImages } from './images.ts'
 import { labelOf, labelsOfRun } from './labels.ts'
-import { saveLogs } from './logs.ts'
-import { nodeMessages } from './messages.ts'
-import { nodeNetwork } from './network.ts'
-import { containerName, type DockerNode, writeFiles } from './node.ts'
+import { containerName } from './node.ts'
 import { startNodes } from './nodes.ts'
 import { subnetOf } from './planned-subnet.ts'
-import { nodeProcesses } from './processes.ts'
-import { awaitReady } from './ready.ts'
-import { clean, removeLabelled, removeOldImages } from './remove.ts'
-import { nodeResources } from './resources.ts'
-import type { Addresses, Subnet } from './subnet.ts'
+import { clean, removeLabelled, removeOldImages, removeOnAllHosts } from './remove.ts'
+import { runningCluster } from './running-cluster.ts'
+import type { Subnet } from './subnet.ts'
 import { refuseRemote, support } from './support.ts'
-import { nodeTraffic } from './traffic/traffic.ts'
-import { nodeVersions } from './versions.ts'
-
-/** How long the system may take to name its leaders. */
-const primariesTimeoutMs = 2000
+import {
+  copyImages,
+  GATEWAY,
+  type OtherEngine,
+  openOtherEngines,
+  requireSwarm,
+  startGateway,
+} from './swarm.ts'
 
 export const dockerCluster: ClusterKind = {
   up: async (request) => {
     const engine = openEngine()
     const info = await describeEngine(engine)
     refuseRemote(info)
+    const others = openOtherEngines()
+    if (others.length > 0) await requireSwarm(engine, others)
     await removeLeftovers(engine, request)
     const members = [...membersOf(request), ...(request.system.helpers ?? [])]
     const images = await prepareImages(engine, request, members)
+    await settleAll(others.map((other) => copyImages(engine, other, images.all!, request.progress)))
     request.signal.throwIfAborted()
     try {
-      return await startContainers(engine, info, images, request)
+      return await startContainers(engine, info, images, request, others)
     } catch (error) {
       await removeRun(engine, request.runId).catch((second) => {
         request.progress(`warning: ${messageOf(second)}`)
@@ -80,7 +72,10 @@ const removeLeftovers = async (engine: Engine, { progress }: ClusterRequest): Pr
 }
 
 const removeRun = (engine: Engine, runId: string) =>
-  removeLabelled(engine, (labels) => labels[labelOf.run] === runId)
+  (openOtherEngines().length > 0 ? removeOnAllHosts : removeLabelled)(
+    engine,
+    (labels) => labels[labelOf.run] === runId,
+  )
 
 /** Starts a cluster from images that the engine has. After a failure, the caller removes what was created. */
 export const startContainers = async (
@@ -88,12 +83,19 @@ export const startContainers = async (
   info: EngineInfo,
   images: Images,
   request: ClusterRequest,
+  others: readonly OtherEngine[] = [],
 ): Promise<RunningCluster> => {
   const { runId, signal } = request
   const labels = labelsOfRun(runId)
   const { helpers = [] } = request.system
   const members = [...membersOf(request), ...helpers]
-  const subnet = await subnetOf(engine, { name: `schism-${runId}`, labels, members, request })
+  const isOverlay = others.length > 0
+  const subnet = await subnetOf(engine, {
+    // A Swarm allows 63 characters.
+    name: `schism-${isOverlay ? runId.slice(-56).replaceAll('.', '-') : runId}`,
+    members: isOverlay ? [...members, { ...members[0]!, name: GATEWAY }] : members,
+    ...{ labels, request, isOverlay },
+  })
   signal.throwIfAborted()
   const versionOf = readVersions(request.system, members, request.version)
   const peers = members.map((member, n) => ({
@@ -101,26 +103,38 @@ export const startContainers = async (
     version: versionOf(member.name),
   }))
   const storage = storageFor(request.needs ?? {})
-  const starting = startAbleAgent(engine, images.agent.name, request)
-  const [agent, all] = await settleAll([
-    starting,
-    settleAll(
-      startNodes(engine, request, { peers, subnet, images, labels, agent: starting, storage }),
+  const engines = [engine, ...others.map((other) => other.engine)]
+  const placeOf = (name: string): number =>
+    members.findIndex((one) => one.name === name) % engines.length
+  const starting = engines.map((one, nth) => {
+    const there = membersOf(request).filter(({ name }) => placeOf(name) === nth)
+    return { engine: one, agent: startAbleAgent(one, images.agent.name, there, request) }
+  })
+  const clients = isOverlay ? subnet.addresses(members.length) : subnet.host
+  const gateway = { name: containerName(runId, GATEWAY), image: images.agent.name, labels, subnet }
+  const hostOf = (name: string) => starting[placeOf(name)]!
+  const [hosts, all] = await settleAll([
+    settleAll(starting.map(async (host) => ({ ...host, agent: await host.agent }))),
+    settleAll(startNodes(request, { peers, subnet, images, labels, hostOf, storage })),
+    starting[0]!.agent.then(
+      async (agent) => isOverlay && startGateway(engine, agent, { ...gateway, addresses: clients }),
     ),
   ] as const)
-  if (signal.aborted) agent.close()
+  if (signal.aborted) for (const { agent } of hosts) agent.close()
   signal.throwIfAborted()
   const count = all.length - helpers.length
+  const hostNames = ['this machine', ...others.map(({ address }) => address)]
+  const places = members.map(({ name }) => `${name} on ${hostNames[placeOf(name)]}`)
   return runningCluster({
-    engine,
-    agent,
-    images,
+    ...{ hosts, images, request, host: clients },
     nodes: all.slice(0, count),
     helpers: all.slice(count),
     peers: peers.slice(0, count).map(clusterNode),
-    facts: factsOf(info, [...new Set(members.map(images.of))], subnet),
-    request,
-    host: subnet.host,
+    facts: {
+      ...factsOf(info, [...new Set(members.map(images.of))], subnet),
+      ...(isOverlay && { hosts: places.join(', ') }),
+    },
+    remove: () => removeRun(engine, runId),
   })
 }
 
@@ -132,16 +146,17 @@ export const membersOf = ({ system, nodes, needs = {} }: ClusterRequest): readon
   return [...own, ...more.filter(({ name }) => own.every((member) => member.name !== name))]
 }
 
-/** Starts the agent. No node runs before the agent has found that this machine can inject the faults. */
+/** Starts the agent of one host. No node runs before the agent has found that this machine can inject the faults. */
 const startAbleAgent = async (
   engine: Engine,
   image: string,
+  members: readonly Member[],
   request: ClusterRequest,
 ): Promise<Agent> => {
   const { runId, system, needs = {} } = request
   const labels = labelsOfRun(runId)
   const storage = storageFor(needs)
-  const volumes = new Map(membersOf(request).map(({ name }) => [name, containerName(runId, name)]))
+  const volumes = new Map(members.map(({ name }) => [name, containerName(runId, name)]))
   const agent = await startAgent(engine, {
     name: containerName(runId, 'agent'),
     image,
@@ -174,143 +189,7 @@ const factsOf = (
   ...(subnet.ipv6 === undefined ? {} : { 'subnet ipv6': subnet.ipv6 }),
 })
 
-interface Parts {
-  readonly engine: Engine
-  readonly agent: Agent
-  readonly images: Images
-  /** The system's nodes, followed by spare ones. */
-  readonly nodes: readonly DockerNode[]
-  readonly helpers: readonly DockerNode[]
-  /** The same nodes as clients and the system see them. */
-  readonly peers: readonly ClusterNode[]
-  readonly facts: Readonly<Record<string, string>>
-  readonly request: ClusterRequest
-  /** The addresses that clients come from. */
-  readonly host: Addresses
-}
-
-const runningCluster = (parts: Parts): RunningCluster => {
-  const { engine, agent, peers, facts, request, host } = parts
-  const { system, systemName } = request
-  const own = system.members(request.nodes).length
-  const nodes = parts.nodes.slice(0, own)
-  const outside = new Set(parts.nodes.slice(own).map(({ name }) => name))
-  const joined = new Set<string>()
-  const processes = insideOnly(nodeProcesses(engine, agent, parts.nodes), outside, system)
-  const members = nodes.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
-  const clocks = nodeClocks({
-    agent,
-    nodes,
-    ask: async (node, signal) => system.wallTime?.(findNode(running.nodes, node), running, signal),
-    warn: request.progress,
-  })
-  let synced: Promise<void> | undefined
-  let begun: Date | undefined
-  const needs = Object.values(request.needs ?? {}).flat()
-  const canReset =
-    system.hasAllInDataFolder === true &&
-    !needs.some((need) => need === 'membership' || need === 'versions')
-  const running: RunningCluster = {
-    nodes: peers.slice(0, own),
-    ...(system.spareDisks === undefined ? {} : { spareDisks: system.spareDisks }),
-    facts,
-    network: nodeNetwork(agent, { members, host }),
-    traffic: nodeTraffic(agent, { members, host }),
-    processes,
-    clocks,
-    disks: nodeDisks(engine, agent, nodes),
-    resources: nodeResources(engine, agent, nodes),
-    logs: nodeLogs(engine, nodes),
-    messages: nodeMessages(peers),
-    ...membershipOf(parts, own, processes, outside, joined),
-    ...(system.upgrades === undefined
-      ? {}
-      : { versions: nodeVersions(system.upgrades, parts, () => running) }),
-    uptimeMs: monotonicMs,
-    sleep: (ms, signal) => sleep(realClock(), milliseconds(ms), signal),
-    exec: async (node, argv) => execute(engine, findNode(parts.nodes, node), argv),
-    argv: async (name) => {
-      const { Path, Args } = await inspectNode(engine, findNode(parts.nodes, name))
-      return [Path, ...Args]
-    },
-    primaries: async () => {
-      try {
-        return (await system.primaries?.(running, AbortSignal.timeout(primariesTimeoutMs))) ?? []
-      } catch {
-        // Expected during a fault.
-        return []
-      }
-    },
-    awaitReady: async (deadlineMs, signal) => {
-      const ask = (either: AbortSignal) => system.ready(running, either)
-      await awaitReady({ engine, systemName, nodes, deadlineMs, signal, ask })
-      // Power failures must not undo the system's first start.
-      synced ??= syncVolumes(agent, parts.nodes)
-      await synced
-    },
-    saveLogs: (folder) => saveLogs(engine, [...parts.nodes, ...parts.helpers], folder, begun),
-    ...(canReset
-      ? {
-          reset: async () => {
-            const names = nodes.map(({ name }) => name)
-            if (joined.size > 0) throw new EnvironmentError('the members have changed')
-            await processes.kill(names)
-            await processes.wipe(names)
-            for (const name of names) outside.delete(name)
-            synced = undefined
-            begun = wallTime()
-            await processes.start(names)
-          },
-        }
-      : {}),
-    down: async () => {
-      clocks.close()
-      agent.close()
-      await removeRun(engine, request.runId)
-    },
-  }
-  return running
-}
-
-/** Absent if the system cannot change its members. */
-const membershipOf = (
-  { engine, nodes, peers, request }: Parts,
-  own: number,
-  processes: Processes,
-  outside: Set<string>,
-  joined: Set<string>,
-): Pick<Cluster, 'membership'> => {
-  const protocol = request.system.membership
-  if (protocol === undefined) return {}
-  return {
-    membership: clusterMembership({
-      protocol,
-      own: peers.slice(0, own),
-      spare: peers.slice(own),
-      outside,
-      processes,
-      write: (name, files) => {
-        joined.add(name)
-        return writeFiles(engine, findNode(nodes, name), files)
-      },
-      messages: nodeMessages(peers),
-      clock: realClock(),
-    }),
-  }
-}
-
 const clusterNode = (peer: Peer): ClusterNode => ({
   ...peer,
   endpoint: (port) => ({ host: peer.address, port }),
 })
-
-const execute = async (
-  engine: Engine,
-  { name, container }: DockerNode,
-  argv: readonly string[],
-): Promise<string> => {
-  const { exitCode, output, errors } = await runCommand(engine, container, argv)
-  if (exitCode === 0) return output
-  const reason = (errors || output).trim().replaceAll(/\s*\n\s*/g, '; ')
-  throw new EnvironmentError(`${name}: ${argv.join(' ')} ended with ${exitCode}: ${reason}`)
-}

@@ -12,10 +12,10 @@ import type { DockerNode } from './node.ts'
 /** Between two attempts to open the log of a node that is down. */
 const RETRY_MS = 50
 
-export const nodeLogs = (engine: Engine, nodes: readonly DockerNode[]): Logs => ({
+export const nodeLogs = (nodes: readonly DockerNode[]): Logs => ({
   follow: async (listen) => {
     const ended = new AbortController()
-    const followers = nodes.map((node) => new Follower(engine, node, listen, ended.signal))
+    const followers = nodes.map((node) => new Follower(node.engine, node, listen, ended.signal))
     // Nothing that is printed after this returns may be missed.
     await settleAll(followers.map((follower) => follower.open()))
     return () => ended.abort()

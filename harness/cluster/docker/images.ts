@@ -26,6 +26,8 @@ export interface Images {
   readonly of: (member: Member) => PreparedImage
   /** The image of a version to which nodes can be upgraded; there if a fault needs it. */
   readonly ofVersion: (version: string) => PreparedImage
+  /** Absent where nothing is copied to other hosts. */
+  readonly all?: readonly PreparedImage[]
 }
 
 /** Builds or pulls what is missing. @param members all that will run */
@@ -69,6 +71,7 @@ export const prepareImages = async (
     agent,
     of: ({ name }) => byName.get(name)!,
     ofVersion: (version) => byVersion.get(version)!,
+    all: [agent, ...images, ...byVersion.values()],
   }
 }
 

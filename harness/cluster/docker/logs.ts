@@ -6,7 +6,6 @@ import type { DockerNode } from './node.ts'
 
 /** Writes `<node>.log` for each node. @param since leaves out what was printed before */
 export const saveLogs = async (
-  engine: Engine,
   nodes: readonly DockerNode[],
   folder: string,
   since?: Date,
@@ -16,7 +15,7 @@ export const saveLogs = async (
   await Promise.all(
     nodes.map(async (node) => {
       const all = [...node.earlier, node.container].map((container) =>
-        readLog(engine, { name: node.name, container }, options),
+        readLog(node.engine, { name: node.name, container }, options),
       )
       await writeFile(join(folder, `${node.name}.log`), Buffer.concat(await Promise.all(all)))
     }),
@@ -24,12 +23,8 @@ export const saveLogs = async (
 }
 
 /** The last lines that a node printed, without times. */
-export const lastLines = async (
-  engine: Engine,
-  node: DockerNode,
-  lines: number,
-): Promise<readonly string[]> => {
-  const log = await readLog(engine, node, { tail: lines, timestamps: false })
+export const lastLines = async (node: DockerNode, lines: number): Promise<readonly string[]> => {
+  const log = await readLog(node.engine, node, { tail: lines, timestamps: false })
   return log.toString('utf8').split('\n').filter(Boolean)
 }
 

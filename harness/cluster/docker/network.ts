@@ -8,7 +8,6 @@ import { milliseconds, realClock, sleep } from '../../clock.ts'
 import { EnvironmentError } from '../../errors.ts'
 import type { Grudge, LinkProbe, Network } from '../../plugin/capabilities/network.ts'
 import { CLIENTS } from '../../plugin/capabilities/traffic.ts'
-import type { Agent } from './agent.ts'
 import {
   deleteTables,
   grudgeScript,
@@ -21,12 +20,13 @@ import {
 } from './nft.ts'
 import { programCommand } from './programs.ts'
 import type { Addresses } from './subnet.ts'
+import type { AgentOf } from './traffic/places.ts'
 import { addressesIn, type Ends, type NetworkMember } from './traffic/places.ts'
 
 /** While a probe has not arrived, all are sent again, with these waits. */
 const probeWaitsMs = [5, 10, 20, 40, 80]
 
-export const nodeNetwork = (agent: Agent, ends: Ends): Network => {
+export const nodeNetwork = (agentOf: AgentOf, ends: Ends): Network => {
   const { members, host } = ends
   const known = new Map<string, Addresses>([
     ...members.map(({ name, addresses }) => [name, addresses] as const),
@@ -41,7 +41,7 @@ export const nodeNetwork = (agent: Agent, ends: Ends): Network => {
   const onEach = <T>(work: (member: NetworkMember) => Promise<T>): Promise<T[]> =>
     Promise.all(members.map(work))
   const nft = (member: NetworkMember, script: string): Promise<string> =>
-    agent.runIn(member.pid, ['nft', '-f', '-'], script)
+    agentOf(member).runIn(member.pid, ['nft', '-f', '-'], script)
 
   return {
     setGrudge: async (grudge) => {
@@ -59,7 +59,7 @@ export const nodeNetwork = (agent: Agent, ends: Ends): Network => {
         nft(member, probeScript({ ...addressesByName(peersOf(member)), ...clients }, clients)),
       )
       try {
-        const counts = await exchange(agent, ends)
+        const counts = await exchange(agentOf, ends)
         return linksOf(members, counts)
       } finally {
         await onEach((member) => nft(member, deleteTables([probeTable])))
@@ -84,13 +84,13 @@ const addressesByName = (members: readonly NetworkMember[]): Readonly<Record<str
 type CountsByNode = ReadonlyMap<string, readonly ProbeCounts[]>
 
 /** Sends probes over every link until each has arrived, or for the last time. */
-const exchange = async (agent: Agent, { members, host }: Ends): Promise<CountsByNode> => {
+const exchange = async (agentOf: AgentOf, { members, host }: Ends): Promise<CountsByNode> => {
   let counts: CountsByNode = new Map()
   for (const waitMs of probeWaitsMs) {
     await Promise.all([
       ...members.map((member) => {
         const peers = members.filter((peer) => peer !== member)
-        return send(agent, member, [...peers.map(({ addresses }) => addresses), host])
+        return send(agentOf, member, [...peers.map(({ addresses }) => addresses), host])
       }),
       sendAsClient(members),
     ])
@@ -98,7 +98,7 @@ const exchange = async (agent: Agent, { members, host }: Ends): Promise<CountsBy
     await sleep(realClock(), milliseconds(waitMs))
     counts = new Map(
       await Promise.all(
-        members.map(async (member) => [member.name, await readCounts(agent, member)] as const),
+        members.map(async (member) => [member.name, await readCounts(agentOf, member)] as const),
       ),
     )
     if ([...counts.values()].flat().every(({ arrived }) => arrived > 0)) break
@@ -106,13 +106,13 @@ const exchange = async (agent: Agent, { members, host }: Ends): Promise<CountsBy
   return counts
 }
 
-const readCounts = async (agent: Agent, member: NetworkMember) =>
+const readCounts = async (agentOf: AgentOf, member: NetworkMember) =>
   parseProbeCounts(
-    await agent.runIn(member.pid, ['nft', '-j', 'list', 'table', 'inet', probeTable]),
+    await agentOf(member).runIn(member.pid, ['nft', '-j', 'list', 'table', 'inet', probeTable]),
   )
 
-const send = (agent: Agent, from: NetworkMember, ends: readonly Addresses[]) =>
-  agent.runIn(
+const send = (agentOf: AgentOf, from: NetworkMember, ends: readonly Addresses[]) =>
+  agentOf(from).runIn(
     from.pid,
     programCommand('traffic/send-probes.pl', [probePort, ...ends.flatMap(addressesIn)]),
   )

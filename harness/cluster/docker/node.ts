@@ -78,6 +78,8 @@ export interface NodeRequest {
 
 export interface DockerNode {
   readonly name: string
+  /** The engine of its host. */
+  readonly engine: Engine
   /** The node container's name, and its full id, which another version changes. */
   readonly container: string
   containerId: string
@@ -111,6 +113,7 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
   await closeWaysOut(await request.agent, networkPid)
   return {
     name: peer.name,
+    engine,
     container,
     earlier: [],
     ...prepared,
@@ -183,11 +186,10 @@ export type ContainerRequest = Pick<
 
 /** Puts another container in the place of a node that does not run, with the same data and addresses. */
 export const replaceContainer = async (
-  engine: Engine,
   node: DockerNode,
   request: ContainerRequest,
 ): Promise<void> => {
-  const { name, container, earlier, device } = node
+  const { name, engine, container, earlier, device } = node
   const old = `${container}-before-${earlier.length + 1}`
   await attempt(`rename the container of ${name}`, () =>
     engine.getContainer(container).rename({ name: old }),
@@ -265,8 +267,7 @@ const mountOf = (
 
 /** Puts files into a node that does not run: absolute path → text. */
 export const writeFiles = (
-  engine: Engine,
-  { name, container }: DockerNode,
+  { name, engine, container }: DockerNode,
   files: NonNullable<NodeSpec['files']>,
 ): Promise<void> =>
   attempt(`write into ${name}`, () => putFiles(engine.getContainer(container), files, undefined))

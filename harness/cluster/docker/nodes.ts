@@ -4,7 +4,7 @@
  */
 
 import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
-import { EnvironmentError } from '../../errors.ts'
+import { EnvironmentError, UsageError } from '../../errors.ts'
 import type { NodeSpec, StartsAfter } from '../../plugin/container.ts'
 import type { Peer } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
@@ -15,7 +15,14 @@ import type { Images } from './images.ts'
 import { lastLines } from './logs.ts'
 import { createNode, type DockerNode, type NodeRequest } from './node.ts'
 
-interface NodesRequest extends Pick<NodeRequest, 'subnet' | 'labels' | 'agent' | 'storage'> {
+/** A host of the cluster, while its agent starts. */
+export interface StartingHost {
+  readonly engine: Engine
+  readonly agent: NodeRequest['agent']
+}
+
+interface NodesRequest extends Pick<NodeRequest, 'subnet' | 'labels' | 'storage'> {
+  readonly hostOf: (name: string) => StartingHost
   /** The system's own members, then spare ones, then helpers. */
   readonly peers: readonly Peer[]
   readonly images: Images
@@ -32,7 +39,6 @@ interface Created {
 }
 
 export const startNodes = (
-  engine: Engine,
   request: ClusterRequest,
   parts: NodesRequest,
 ): readonly Promise<DockerNode>[] => {
@@ -40,16 +46,23 @@ export const startNodes = (
   const own = parts.peers.slice(0, system.members(request.nodes).length)
   const helpers = new Set(system.helpers?.map(({ name }) => name))
   const started = new Map<string, Promise<Created>>()
+  const volumes = new Map<string, Engine>()
   parts.peers.forEach((peer, nth) => {
     const isHelper = helpers.has(peer.name)
     const start = async (): Promise<Created> => {
       const spec = system.spec(peer, own, request.options)
+      const { engine, agent } = parts.hostOf(peer.name)
+      for (const { name } of spec.settings?.volumes ?? []) {
+        if ((volumes.get(name) ?? engine) !== engine)
+          throw new UsageError(`SCHISM_ENGINES: nodes on two hosts cannot share the volume ${name}`)
+        volumes.set(name, engine)
+      }
       // Disk faults do not affect helpers, so the agent needs no access to their data.
       const storage = isHelper ? 'plain' : parts.storage
-      const node = await create(engine, request, { ...parts, storage, peer, spec, nth })
+      const node = await create(engine, request, { ...parts, agent, storage, peer, spec, nth })
       if (nth >= own.length && !isHelper) return { node, spec }
       for (const after of spec.settings?.after ?? [])
-        await awaitNode(engine, after, await started.get(after.name)!, request.signal)
+        await awaitNode(after, await started.get(after.name)!, request.signal)
       await attempt(`start ${node.name}`, () => engine.getContainer(node.container).start())
       return { node, spec }
     }
@@ -61,7 +74,7 @@ export const startNodes = (
 const create = async (
   engine: Engine,
   { runId, needs = {} }: ClusterRequest,
-  parts: NodesRequest & { readonly peer: Peer; readonly spec: NodeSpec; readonly nth: number },
+  parts: NodesRequest & Pick<NodeRequest, 'agent' | 'peer' | 'spec'> & { readonly nth: number },
 ): Promise<DockerNode> => {
   const { peer, spec, nth, images, subnet, storage } = parts
   const image = images.of(peer)
@@ -92,7 +105,6 @@ const refuseDiskFaults = (name: string, needs: NonNullable<ClusterRequest['needs
 
 /** Returns when another node is started, healthy or completed, as asked. */
 const awaitNode = async (
-  engine: Engine,
   { name, until }: StartsAfter,
   { node, spec }: Created,
   signal: AbortSignal,
@@ -101,7 +113,7 @@ const awaitNode = async (
   const begun = monotonicMs()
   for (;;) {
     signal.throwIfAborted()
-    const { State } = await inspectNode(engine, node)
+    const { State } = await inspectNode(node)
     const hasEnded = State.Status === 'exited'
     if (until === 'completed' && hasEnded && State.ExitCode === 0) return
     const isLate = monotonicMs() - begun > patienceMs
@@ -109,18 +121,17 @@ const awaitNode = async (
       const what = isLate
         ? `is not ${until} after ${patienceMs / 1000} s`
         : `ended with ${State.ExitCode}`
-      const lines = await lastLines(engine, node, quotedLines)
+      const lines = await lastLines(node, quotedLines)
       throw new EnvironmentError([`${name} ${what}`, ...lines].join('\n  '))
     }
-    if (until === 'healthy' && (await isHealthy(engine, node, spec, State.Health?.Status))) return
+    if (until === 'healthy' && (await isHealthy(node, spec, State.Health?.Status))) return
     await sleep(realClock(), milliseconds(pollMs), signal)
   }
 }
 
 /** Runs the compose file's health check; without one, the engine runs the image's and reports `status`. */
 const isHealthy = async (
-  engine: Engine,
-  { container, name }: DockerNode,
+  { engine, container, name }: DockerNode,
   { settings }: NodeSpec,
   status: string | undefined,
 ): Promise<boolean> => {

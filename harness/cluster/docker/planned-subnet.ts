@@ -20,20 +20,23 @@ interface SubnetRequest {
   readonly labels: Labels
   readonly members: readonly Member[]
   readonly request: ClusterRequest
+  readonly isOverlay: boolean
 }
 
 export const subnetOf = async (engine: Engine, asked: SubnetRequest): Promise<Subnet> => {
-  const { name, labels, members, request } = asked
+  const { name, labels, members, request, isOverlay } = asked
   const plan = request.system.network?.(members)
   const any = () =>
     createSubnet(engine, {
       name,
       labels,
       members: members.length,
+      isOverlay,
       ipv4Only: plan !== undefined && !plan.ipv6,
     })
   if (plan?.ipv4Subnet === undefined) return any()
-  const subnet = describePlanned(name, plan, members)
+  const planned = describePlanned(name, { ...plan, ipv6: plan.ipv6 && !isOverlay }, members)
+  const subnet = { ...planned, isOverlay }
   for (let isFirst = true; ; isFirst = false) {
     try {
       await createNetwork(engine, subnet, labels)

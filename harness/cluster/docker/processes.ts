@@ -82,24 +82,24 @@ export const nodeProcesses = (
     resume: (names) =>
       onEach(names, async (node) => {
         // For a node that is not paused, the engine reports an internal error.
-        if ((await inspectNode(engine, node)).State.Paused)
+        if ((await inspectNode(node)).State.Paused)
           await attempt(`resume ${node.name}`, () => container(node).unpause(), alreadySo)
       }),
     state: async (name) => {
-      const pid = await pidOf(engine, findNode(nodes, name))
+      const pid = await pidOf(findNode(nodes, name))
       // The engine knows the process; the kernel knows whether it lives, runs and works.
       const reading = pid > 0 ? await agent.observe(pid) : undefined
       if (reading === undefined || 'ZX'.includes(reading.state))
         return { state: 'gone', pid: undefined, cpuNs: undefined }
       return { state: reading.isFrozen ? 'paused' : 'running', pid, cpuNs: reading.cpuNs }
     },
-    list: async (name) => listProcesses(agent, await pidOf(engine, findNode(nodes, name))),
+    list: async (name) => listProcesses(agent, await pidOf(findNode(nodes, name))),
     signal: async (pids, signal) => {
       await Promise.all(pids.map((pid) => signalProcess(agent, pid, signal)))
     },
     wipe: (names) =>
       onEach(names, async (node) => {
-        if ((await inspectNode(engine, node)).State.Running)
+        if ((await inspectNode(node)).State.Running)
           throw new EnvironmentError(`${node.name} runs: its data cannot be taken away`)
         // The folder stays, because its owner and mode come from the image.
         await findInData(engine, node, '-delete')
@@ -124,7 +124,7 @@ const terminate = async (engine: Engine, node: DockerNode, graceMs: number): Pro
     by,
     afterMs: Math.round(monotonicMs() - begun),
   })
-  if (!(await inspectNode(engine, node)).State.Running) return ended('was gone')
+  if (!(await inspectNode(node)).State.Running) return ended('was gone')
   const task = `stop ${node.name}`
   await attempt(task, () => container.kill({ signal: node.stopSignal }), alreadySo)
   const patience = new AbortController()
@@ -138,8 +138,8 @@ const terminate = async (engine: Engine, node: DockerNode, graceMs: number): Pro
 
 const start = async (engine: Engine, node: DockerNode): Promise<void> => {
   await attempt(`start ${node.name}`, () => engine.getContainer(node.container).start(), alreadySo)
-  if ((await inspectNode(engine, node)).State.Running) return
-  const lines = await lastLines(engine, node, 5)
+  if ((await inspectNode(node)).State.Running) return
+  const lines = await lastLines(node, 5)
   throw new EnvironmentError(`${node.name} ended as soon as it started: ${lines.join('; ')}`)
 }
 

@@ -5,7 +5,6 @@
 import { milliseconds, realClock, sleep } from '../../clock.ts'
 import { BrokenClient, EnvironmentError, messageOf, UsageError } from '../../errors.ts'
 import { inspectNode } from './containers.ts'
-import type { Engine } from './engine.ts'
 import { lastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
@@ -15,7 +14,6 @@ const pollsPerInspection = 10
 const quotedLines = 5
 
 interface ReadyRequest {
-  readonly engine: Engine
   readonly systemName: string
   readonly nodes: readonly DockerNode[]
   readonly deadlineMs: number
@@ -25,7 +23,7 @@ interface ReadyRequest {
 }
 
 export const awaitReady = async (request: ReadyRequest): Promise<void> => {
-  const { engine, systemName, deadlineMs, signal, ask, nodes } = request
+  const { systemName, deadlineMs, signal, ask, nodes } = request
   const deadline = AbortSignal.timeout(deadlineMs)
   const either = AbortSignal.any([signal, deadline])
   let reason = 'it did not answer'
@@ -39,7 +37,7 @@ export const awaitReady = async (request: ReadyRequest): Promise<void> => {
     await sleep(realClock(), milliseconds(pollMs))
   }
   await failIfOneEnded(request)
-  const quoted = await quoteLogs(engine, nodesNamedIn(reason, nodes))
+  const quoted = await quoteLogs(nodesNamedIn(reason, nodes))
   throw new EnvironmentError(
     `${systemName} is not ready after ${deadlineMs / 1000} s: ${reason}${quoted}`,
   )
@@ -64,17 +62,14 @@ const askOnce = (ask: ReadyRequest['ask'], signal: AbortSignal): Promise<string 
       .finally(() => signal.removeEventListener('abort', interrupt))
   })
 
-const failIfOneEnded = async ({ engine, nodes, systemName }: ReadyRequest): Promise<void> => {
+const failIfOneEnded = async ({ nodes, systemName }: ReadyRequest): Promise<void> => {
   const states = await Promise.all(
-    nodes.map(async (node) => ({ node, ...(await inspectNode(engine, node)).State })),
+    nodes.map(async (node) => ({ node, ...(await inspectNode(node)).State })),
   )
   const ended = states.filter(({ Running }) => !Running)
   if (ended.length === 0) return
   const names = ended.map(({ node, ExitCode }) => `${node.name} (exit code ${ExitCode})`)
-  const quoted = await quoteLogs(
-    engine,
-    ended.map(({ node }) => node),
-  )
+  const quoted = await quoteLogs(ended.map(({ node }) => node))
   throw new EnvironmentError(`${systemName} is not ready: ${names.join(', ')} ended${quoted}`)
 }
 
@@ -86,10 +81,10 @@ const nodesNamedIn = (reason: string, nodes: readonly DockerNode[]): readonly Do
   return named.length > 0 ? named : nodes
 }
 
-const quoteLogs = async (engine: Engine, nodes: readonly DockerNode[]): Promise<string> => {
+const quoteLogs = async (nodes: readonly DockerNode[]): Promise<string> => {
   const quotes = await Promise.all(
     nodes.map(async (node) => {
-      const lines = await lastLines(engine, node, quotedLines)
+      const lines = await lastLines(node, quotedLines)
       return lines.length === 0
         ? [`  ${node.name} printed nothing`]
         : lines.map((line) => `  ${node.name}: ${line}`)

@@ -12,8 +12,9 @@ import { imageId } from './base-image.ts'
 import { runCommand } from './channel.ts'
 import { thawArgv } from './disks/storage.ts'
 import { baseImageOf } from './dockerfile.ts'
-import { attempt, type Engine } from './engine.ts'
+import { attempt, type Engine, engineAddress } from './engine.ts'
 import { isAlive, type Labels, labelOf, ownController } from './labels.ts'
+import { openOtherEngines } from './swarm.ts'
 import { cleanTempFolders } from './temp-folder.ts'
 
 /** Removes what dead controllers left; with `all` also what other live ones use, but never our own. */
@@ -28,9 +29,30 @@ export const clean = async (
   }
   const [folders, removed] = await Promise.all([
     cleanTempFolders(all),
-    removeUntilNone(engine, isLeft),
+    removeOnAllHosts(engine, isLeft),
   ])
   return { ...removed, folders }
+}
+
+/** The other hosts come first: only this one can remove an overlay network, and only when no container is in it. */
+export const removeOnAllHosts = async (
+  own: Engine,
+  select: (labels: Labels) => boolean,
+): Promise<Removed> => {
+  const others = await Promise.allSettled(
+    openOtherEngines().map(({ address, engine }) =>
+      removeUntilNone(engine, select, 'not networks').catch((error: unknown) => {
+        const reason = messageOf(error).replace(engineAddress(), address)
+        throw new EnvironmentError(`SCHISM_ENGINES: ${reason}`)
+      }),
+    ),
+  )
+  const all = [await removeUntilNone(own, select)]
+  for (const result of others)
+    if (result.status === 'rejected') throw result.reason
+    else all.push(result.value)
+  const list = (kind: keyof Removed) => all.flatMap((removed) => removed[kind])
+  return { containers: list('containers'), networks: list('networks'), volumes: list('volumes') }
 }
 
 const passesMax = 5
@@ -40,10 +62,11 @@ const betweenPassesMs = 200
 const removeUntilNone = async (
   engine: Engine,
   select: (labels: Labels) => boolean,
+  except?: 'not networks',
 ): Promise<Removed> => {
   const total = { containers: [] as string[], networks: [] as string[], volumes: [] as string[] }
   for (let pass = 1; ; pass++) {
-    const removed = await removeLabelled(engine, select).catch((error: unknown) => {
+    const removed = await removeLabelled(engine, select, except).catch((error: unknown) => {
       // A network cannot be removed while a container joins it: only the last failure counts.
       if (pass === passesMax) throw error
       return undefined
@@ -80,6 +103,7 @@ const goneAlready = [404, 409]
 export const removeLabelled = async (
   engine: Engine,
   select: (labels: Labels) => boolean,
+  except?: 'not networks',
 ): Promise<Removed> => {
   const problems: string[] = []
   const removeAll = async (things: readonly LabelledThing[]): Promise<readonly string[]> => {
@@ -92,7 +116,7 @@ export const removeLabelled = async (
   }
   const containers = await removeAll(await listContainers(engine))
   const [networks, volumes] = await Promise.all([
-    listNetworks(engine).then(removeAll),
+    except ? [] : listNetworks(engine).then(removeAll),
     listVolumes(engine).then(removeAll),
   ])
   if (problems.length > 0) throw new EnvironmentError(`clean-up failed: ${problems.join('; ')}`)

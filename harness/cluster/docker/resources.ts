@@ -38,7 +38,7 @@ export const nodeResources = (
   const update = (node: DockerNode, change: object) =>
     attempt(`limit ${node.name}`, () => engine.getContainer(node.container).update(change))
   const readings = async (name: string, wanted: readonly string[]) => {
-    const pid = await pidOf(engine, find(name))
+    const pid = await pidOf(find(name))
     if (pid <= 0) return undefined
     const read = parseReadings(await agent.readGroups(pid, wanted))
     return read.size === 0 ? undefined : read
@@ -58,7 +58,7 @@ export const nodeResources = (
     },
     liftCpu: () =>
       onEach(all, async (node) => {
-        if (((await inspectNode(engine, node)).HostConfig.CpuQuota ?? 0) > 0)
+        if (((await inspectNode(node)).HostConfig.CpuQuota ?? 0) > 0)
           await update(node, { CpuPeriod: PERIOD_US, CpuQuota: -1 })
       }),
 
@@ -75,14 +75,14 @@ export const nodeResources = (
     wasOutOfMemory: async (name) => {
       const read = await readings(name, ['memory/memory.oom_control', 'unified/memory.events'])
       // The engine tells it of the node's last run, once that has ended.
-      if (read === undefined) return (await inspectNode(engine, find(name))).State.OOMKilled
+      if (read === undefined) return (await inspectNode(find(name))).State.OOMKilled
       return ['memory.oom_control oom_kill', 'memory.events oom_kill'].some(
         (key) => (read.get(key) ?? 0) > 0,
       )
     },
     liftMemory: () =>
       onEach(all, async (node) => {
-        const { HostConfig, State } = await inspectNode(engine, node)
+        const { HostConfig, State } = await inspectNode(node)
         const { Memory = 0 } = HostConfig
         if (Memory === 0 || Memory >= UNLIMITED_BYTES) return
         await update(node, { Memory: UNLIMITED_BYTES, MemorySwap: UNLIMITED_BYTES })
@@ -162,14 +162,14 @@ const countOpen = (pid: number) => `ls /proc/${pid}/fd | wc -l`
 const setLimit = (pid: number, files: string) => `prlimit --pid ${pid} --nofile=${files}:`
 
 const openFiles = (
-  engine: Engine,
+  _engine: Engine,
   agent: Agent,
   nodes: readonly DockerNode[],
 ): Pick<Resources, 'limitFds' | 'fds' | 'liftFds'> => {
   /** The limits before the fault. A process that has started since gets the limit of the node's holder. */
   const before = new Map<number, number>()
   const pidsOf = async (node: DockerNode): Promise<readonly number[]> =>
-    (await processesBeside(agent, await pidOf(engine, node))).map(({ pid }) => pid)
+    (await processesBeside(agent, await pidOf(node))).map(({ pid }) => pid)
   /** Ignores a process that ends meanwhile. */
   const onLiving = async (pid: number, script: string): Promise<void> => {
     await agent.run(asOwner(pid, script)).catch(async (error: unknown) => {
@@ -192,7 +192,7 @@ const openFiles = (
         Promise.all((await pidsOf(node)).map((pid) => limit(pid, spare))),
       ),
     fds: async (name): Promise<FileUse | undefined> => {
-      const pid = await pidOf(engine, findNode(nodes, name))
+      const pid = await pidOf(findNode(nodes, name))
       const now = pid > 0 ? await softLimit(agent, pid) : undefined
       if (now === undefined) return undefined
       return { open: Number(await agent.run(asOwner(pid, countOpen(pid)))), limit: now.soft }

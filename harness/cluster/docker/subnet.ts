@@ -16,6 +16,8 @@ const firstHost = 11
 
 export interface Subnet {
   readonly name: string
+  /** Whether it spans the hosts of a Swarm. */
+  readonly isOverlay?: boolean
   readonly ipv4: string
   /** Undefined if the engine or the kernel has no IPv6. */
   readonly ipv6: string | undefined
@@ -38,19 +40,21 @@ export const createSubnet = async (
     readonly labels: Labels
     readonly members: number
     readonly ipv4Only?: boolean
+    readonly isOverlay?: boolean
   },
 ): Promise<Subnet> => {
   if (options.members > 255 - firstHost)
     throw new EnvironmentError(`${options.members} nodes do not fit into one subnet`)
   const taken = takenSubnets([...(await engineSubnets(engine)), ...hostAddresses()])
-  let withIpv6 = options.ipv4Only !== true
+  const { isOverlay = false } = options
+  let withIpv6 = options.ipv4Only !== true && !isOverlay
   for (;;) {
     const number = chooseSubnet(taken, randomInt)
     if (number === undefined)
       throw new EnvironmentError(
         `all ${subnetCount} subnets of 198.18.0.0/15 are taken: run schism clean`,
       )
-    const subnet = describeSubnet(options.name, number, withIpv6)
+    const subnet = { ...describeSubnet(options.name, number, withIpv6), isOverlay }
     try {
       await createNetwork(engine, subnet, options.labels)
       return subnet
@@ -118,7 +122,7 @@ const hostAddresses = (): readonly string[] =>
 export const createNetwork = (engine: Engine, subnet: Subnet, labels: Labels) =>
   engine.createNetwork({
     Name: subnet.name,
-    Driver: 'bridge',
+    ...(subnet.isOverlay ? { Driver: 'overlay', Attachable: true } : { Driver: 'bridge' }),
     Internal: true,
     CheckDuplicate: true,
     EnableIPv6: subnet.ipv6 !== undefined,

@@ -4,7 +4,6 @@ import type { Cluster } from '../../plugin/cluster.ts'
 import type { Peer } from '../../plugin/members.ts'
 import type { Upgrades } from '../../plugin/system.ts'
 import { type ClusterRequest, findNode } from '../cluster.ts'
-import type { Engine } from './engine.ts'
 import type { Images } from './images.ts'
 import { labelsOfRun } from './labels.ts'
 import { type DockerNode, replaceContainer } from './node.ts'
@@ -13,7 +12,6 @@ import { type DockerNode, replaceContainer } from './node.ts'
 const READY_MS = 20_000
 
 interface VersionsParts {
-  readonly engine: Engine
   readonly images: Images
   readonly nodes: readonly DockerNode[]
   readonly peers: readonly Peer[]
@@ -22,7 +20,7 @@ interface VersionsParts {
 
 export const nodeVersions = (
   { steps, finish }: Upgrades,
-  { engine, images, nodes, peers, request }: VersionsParts,
+  { images, nodes, peers, request }: VersionsParts,
   cluster: () => Cluster,
 ): Versions => {
   const { runId, system, options } = request
@@ -34,7 +32,7 @@ export const nodeVersions = (
     of: (name) => running.get(name)!,
     change: async (name, version) => {
       const peer = { ...findNode(peers, name), version }
-      await replaceContainer(engine, findNode(nodes, name), {
+      await replaceContainer(findNode(nodes, name), {
         ...{ runId, peer, spec: system.spec(peer, own, options) },
         image: images.ofVersion(version).id,
         agentImage: images.agent.name,

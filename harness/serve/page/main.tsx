@@ -3,6 +3,7 @@ import '../../../results/report/page/style.css'
 import './style.css'
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { Campaigns } from './campaign-view.tsx'
 import { Compare } from './compare-view.tsx'
 import { History } from './history-view.tsx'
 import { Run } from './run-view.tsx'
@@ -26,13 +27,14 @@ const App = () => {
   return (
     <>
       <nav>
-        <a href="#/">schism: all runs</a>
+        <a href="#/">schism: all runs</a> · <a href="#/campaigns">campaigns</a>
       </nav>
       <main>
         {view === 'run' ? <Run id={id} key={id} /> : null}
         {view === 'compare' ? (
           <Compare a={searchParams.get('a') ?? ''} b={searchParams.get('b') ?? ''} />
         ) : null}
+        {view === 'campaigns' ? <Campaigns /> : null}
         {view === 'history' ? <History id={id} /> : null}
         {view === '' ? <RunTable query={searchParams} /> : null}
       </main>

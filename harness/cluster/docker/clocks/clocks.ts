@@ -9,7 +9,6 @@
  * later.
  */
 
-import { readFile } from 'node:fs/promises'
 import { wallTime } from '../../../clock.ts'
 import { messageOf } from '../../../errors.ts'
 import type {
@@ -76,7 +75,7 @@ class NodeClocks implements RunningClocks {
 
   async set(nodes: readonly string[], skew: Skew, scope = {}): Promise<void> {
     for (const node of nodes) findNode(this.#parts.nodes, node)
-    const since = await moment()
+    const since = await moment(this.#parts.agent)
     await this.#change(skew.kind, nodes, { skew, scope, since })
   }
 
@@ -89,7 +88,7 @@ class NodeClocks implements RunningClocks {
       const patch = await this.#loaded()
       const places = this.#places(nodes)
       const processes = await new Installer(this.#memory, patch).scan(places)
-      const { wall } = await moment()
+      const wall = wallNs()
       const ahead = ({ wall: shift }: Shifts): number => Number(shiftTime(wall, shift) - wall) / 1e6
       const readings = places.map(({ node, container, skews }) => {
         const own = processes.filter((process) => process.container === container)
@@ -192,11 +191,13 @@ class NodeClocks implements RunningClocks {
   }
 }
 
+const wallNs = (): bigint => BigInt(wallTime().getTime()) * 1_000_000n
+
 /** The host's clocks; the monotonic one to 10 ms, which is enough for the start of a drift. */
-const moment = async (): Promise<Moment> => {
-  const [uptime = '0'] = (await readFile('/proc/uptime', 'utf8')).split(' ')
+const moment = async (agent: Agent): Promise<Moment> => {
+  const [uptime = '0'] = (await agent.run(['cat', '/proc/uptime'])).split(' ')
   return {
-    wall: BigInt(wallTime().getTime()) * 1_000_000n,
+    wall: wallNs(),
     monotonic: BigInt(Math.round(Number(uptime) * 1e9)),
   }
 }

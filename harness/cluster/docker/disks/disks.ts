@@ -8,7 +8,6 @@ import type { Disks, PowerLoss } from '../../../plugin/capabilities/disks.ts'
 import { findNode } from '../../cluster.ts'
 import type { Agent } from '../agent.ts'
 import { pidOf } from '../containers.ts'
-import type { Engine } from '../engine.ts'
 import type { DockerNode } from '../node.ts'
 import { dataFiles } from './files.ts'
 import { mountOptions, rootOf, thawArgv } from './storage.ts'
@@ -16,7 +15,7 @@ import { mountOptions, rootOf, thawArgv } from './storage.ts'
 /** A write that takes longer is stuck: usual ones take some ms. */
 const patienceS = 0.3
 
-export const nodeDisks = (engine: Engine, agent: Agent, nodes: readonly DockerNode[]): Disks => ({
+export const nodeDisks = (agent: Agent, nodes: readonly DockerNode[]): Disks => ({
   ...dataFiles(
     agent,
     nodes.map(({ name }) => name),
@@ -24,7 +23,7 @@ export const nodeDisks = (engine: Engine, agent: Agent, nodes: readonly DockerNo
   probe: (node) =>
     agent.runProgram(`write to the disk of ${node}`, 'disks/probe.pl', [rootOf(node), patienceS]),
   ...ownFileSystems(agent, nodes),
-  ...rates(engine, agent, nodes),
+  ...rates(agent, nodes),
 })
 
 type Failures = Pick<
@@ -87,7 +86,7 @@ const parseLoss = (node: string, said: string): PowerLoss => {
 
 type Rates = Pick<Disks, 'throttle' | 'unthrottle' | 'writeRate'>
 
-const rates = (engine: Engine, agent: Agent, nodes: readonly DockerNode[]): Rates => {
+const rates = (agent: Agent, nodes: readonly DockerNode[]): Rates => {
   const run = (verb: 'limit' | 'measure', { name }: DockerNode, pid: number, bytes: number) =>
     agent.runProgram(`${verb} the disk of ${name}`, 'disks/rate.sh', [
       verb,
@@ -96,7 +95,7 @@ const rates = (engine: Engine, agent: Agent, nodes: readonly DockerNode[]): Rate
       bytes,
     ])
   const limit = async (node: DockerNode, bytesPerSecond: number): Promise<void> => {
-    const pid = await pidOf(engine, node)
+    const pid = await pidOf(node)
     // A limit ends with the node's control group.
     if (pid > 0) await run('limit', node, pid, bytesPerSecond)
   }
@@ -109,7 +108,7 @@ const rates = (engine: Engine, agent: Agent, nodes: readonly DockerNode[]): Rate
     },
     writeRate: async (name, bytes) => {
       const node = findNode(nodes, name)
-      return parseRate(await run('measure', node, await pidOf(engine, node), bytes))
+      return parseRate(await run('measure', node, await pidOf(node), bytes))
     },
   }
 }

@@ -5,14 +5,14 @@ import {
   type EchoOptions,
   type Link,
 } from '../../../plugin/capabilities/traffic.ts'
-import type { Agent } from '../agent.ts'
 import { programCommand } from '../programs.ts'
+import type { AgentOf } from './places.ts'
 import { byNode, departureOf, type Ends } from './places.ts'
 import { clockCall } from './queue.ts'
 
 /** For a link from the clients, the node sends the request and the answer crosses the link. */
 export const echo = async (
-  agent: Agent,
+  agentOf: AgentOf,
   ends: Ends,
   links: readonly Link[],
   options: EchoOptions,
@@ -26,7 +26,7 @@ export const echo = async (
     [...places].map(async ([node, there]) => {
       const addresses = there.map(({ addresses: { ipv4 } }) => ipv4)
       const argv = programCommand('traffic/echo.pl', [clockCall(), ...numbers, ...addresses])
-      const replies = parseReplies(await agent.runIn(node.pid, argv))
+      const replies = parseReplies(await agentOf(node).runIn(node.pid, argv))
       return there.map(({ link }, place) => ({ link, replies: replies.get(place) ?? [] }))
     }),
   )
@@ -51,15 +51,15 @@ const parseReplies = (text: string): ReadonlyMap<number, Echo['replies']> => {
 
 /** The `InCsumErrors` of all protocols in both IP families, by node. */
 export const badChecksums = async (
-  agent: Agent,
+  agentOf: AgentOf,
   { members }: Ends,
 ): Promise<Readonly<Record<string, number>>> =>
   Object.fromEntries(
     await Promise.all(
-      members.map(async ({ name, pid }) => {
+      members.map(async (member) => {
         const command = 'cat /proc/net/snmp; cat /proc/net/snmp6 2>/dev/null; true'
-        const text = await agent.runIn(pid, ['sh', '-c', command])
-        return [name, parseBadChecksums(text)] as const
+        const text = await agentOf(member).runIn(member.pid, ['sh', '-c', command])
+        return [member.name, parseBadChecksums(text)] as const
       }),
     ),
   )

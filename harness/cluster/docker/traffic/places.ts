@@ -5,6 +5,7 @@
 
 import { EnvironmentError } from '../../../errors.ts'
 import { CLIENTS, type Link } from '../../../plugin/capabilities/traffic.ts'
+import type { Agent } from '../agent.ts'
 import type { Addresses } from '../subnet.ts'
 
 /** A node as its network sees it. */
@@ -14,6 +15,9 @@ export interface NetworkMember {
   /** The host pid of the process that owns the network namespace. */
   readonly pid: number
 }
+
+/** The agent on the host of a node. */
+export type AgentOf = (member: NetworkMember) => Agent
 
 export interface Place {
   readonly link: Link

@@ -5,8 +5,8 @@
 
 import { EnvironmentError } from '../../../errors.ts'
 import type { Shaping, ShapingCount } from '../../../plugin/capabilities/traffic.ts'
-import type { Agent } from '../agent.ts'
 import { programCommand } from '../programs.ts'
+import type { AgentOf } from './places.ts'
 import { addressesIn, type NetworkMember, type Place } from './places.ts'
 
 export type Queued = Extract<Shaping, { kind: 'delay' | 'reorder' | 'corrupt' | 'hold' }>
@@ -23,26 +23,26 @@ export const clockCall = (): string => {
 
 /** Shapes these links of a node, and no others, in one way. */
 export const setQueue = (
-  agent: Agent,
+  agentOf: AgentOf,
   node: NetworkMember,
   places: readonly Place[],
   queued: Queued,
 ): Promise<string> =>
-  command(agent, node, `set ${queued.kind} ${valuesOf(queued).join(' ')} ${endsOf(places)}`)
+  command(agentOf, node, `set ${queued.kind} ${valuesOf(queued).join(' ')} ${endsOf(places)}`)
 
 export const clearQueue = (
-  agent: Agent,
+  agentOf: AgentOf,
   node: NetworkMember,
   kind: Queued['kind'],
-): Promise<string> => command(agent, node, `clear ${kind}`)
+): Promise<string> => command(agentOf, node, `clear ${kind}`)
 
 /** The program's counts at a node, by direction and address; empty if it does not run. */
 export const queueCounts = async (
-  agent: Agent,
+  agentOf: AgentOf,
   node: NetworkMember,
   kind: Queued['kind'],
 ): Promise<ReadonlyMap<string, Omit<ShapingCount, 'link'>>> => {
-  const text = await command(agent, node, 'counts')
+  const text = await command(agentOf, node, 'counts')
   const lines = text.split('\n').map((line) => line.split(' '))
   return new Map(
     lines.flatMap(([of, end = '', packets, touched]) =>
@@ -51,8 +51,11 @@ export const queueCounts = async (
   )
 }
 
-const command = (agent: Agent, { pid }: NetworkMember, text: string): Promise<string> =>
-  agent.runIn(pid, programCommand('traffic/queue.pl', [clockCall(), pid, text]))
+const command = (agentOf: AgentOf, member: NetworkMember, text: string): Promise<string> =>
+  agentOf(member).runIn(
+    member.pid,
+    programCommand('traffic/queue.pl', [clockCall(), member.pid, text]),
+  )
 
 /** The three values of a kind, as the program expects them. */
 const valuesOf = (queued: Queued): readonly (string | number)[] => {

@@ -1,17 +1,17 @@
 /** Lists and cuts TCP connections with `ss` at one end. The other end gets a reset. */
 import { CLIENTS, type Link } from '../../../plugin/capabilities/traffic.ts'
-import type { Agent } from '../agent.ts'
+import type { AgentOf } from './places.ts'
 import { addressesIn, arrivalOf, byNode, type Ends, type Place } from './places.ts'
 
-export const connections = (agent: Agent, ends: Ends, links: readonly Link[]) =>
-  ask(agent, ends, links, [])
+export const connections = (agentOf: AgentOf, ends: Ends, links: readonly Link[]) =>
+  ask(agentOf, ends, links, [])
 
 /** Cuts them and lists those that it cut. */
-export const reset = (agent: Agent, ends: Ends, links: readonly Link[]) =>
-  ask(agent, ends, links, ['-K'])
+export const reset = (agentOf: AgentOf, ends: Ends, links: readonly Link[]) =>
+  ask(agentOf, ends, links, ['-K'])
 
 const ask = async (
-  agent: Agent,
+  agentOf: AgentOf,
   ends: Ends,
   links: readonly Link[],
   action: readonly string[],
@@ -19,7 +19,7 @@ const ask = async (
   const places = byNode(links.map((link) => oneWay(link)).map((link) => arrivalOf(link, ends)))
   const listed = await Promise.all(
     [...places].map(([node, there]) =>
-      agent.runIn(node.pid, ['ss', ...action, ...options, filterOf(there)]),
+      agentOf(node).runIn(node.pid, ['ss', ...action, ...options, filterOf(there)]),
     ),
   )
   return [...new Set(listed.flatMap(parseConnections))].toSorted()

@@ -9,6 +9,7 @@ import { oneAtATime, succeeds } from '../../../promises.ts'
 import type { Agent } from '../agent.ts'
 import { deleteTables } from '../nft.ts'
 import { badChecksums, echo } from './echo.ts'
+import type { AgentOf } from './places.ts'
 import {
   addressesIn,
   arrivalOf,
@@ -37,26 +38,26 @@ import {
   unshapeScript,
 } from './shaper.ts'
 
-export const nodeTraffic = (agent: Agent, ends: Ends): Traffic => {
-  const rules = shapeByRules(agent, ends)
-  const queues = shapeByQueue(agent, ends)
-  const disciplines = shapeByDisciplines(agent, ends)
+export const nodeTraffic = (agentOf: AgentOf, ends: Ends): Traffic => {
+  const rules = shapeByRules(agentOf, ends)
+  const queues = shapeByQueue(agentOf, ends)
+  const disciplines = shapeByDisciplines(agentOf, ends)
   let netem: Promise<boolean> | undefined
   const shaperOf = async (kind: Shaping['kind']): Promise<Shaper> => {
     if (kind === 'loss' || kind === 'duplicate') return rules
     if (kind === 'rate') return disciplines
     if (kind === 'hold') return queues
-    netem ??= hasNetem(agent)
+    netem ??= hasNetem(ends.members.map(agentOf))
     return (await netem) ? disciplines : queues
   }
   return {
     shape: async (links, shaping) => (await shaperOf(shaping.kind)).set(links, shaping),
     clear: async (kind) => (await shaperOf(kind)).clear(kind),
     counts: (kind) => (kind === 'hold' ? queues.counts(kind) : rules.counts(kind)),
-    echo: (links, options) => echo(agent, ends, links, options),
-    badChecksums: () => badChecksums(agent, ends),
-    connections: (links) => connections(agent, ends, links),
-    reset: (links) => reset(agent, ends, links),
+    echo: (links, options) => echo(agentOf, ends, links, options),
+    badChecksums: () => badChecksums(agentOf, ends),
+    connections: (links) => connections(agentOf, ends, links),
+    reset: (links) => reset(agentOf, ends, links),
   }
 }
 
@@ -65,9 +66,11 @@ interface Shaper {
   clear(kind: Shaping['kind']): Promise<void>
 }
 
-/** Tries netem in a namespace of its own. */
-const hasNetem = (agent: Agent): Promise<boolean> =>
-  succeeds(agent.run(['unshare', '-n', 'tc', 'qdisc', 'add', 'dev', 'lo', 'root', 'netem']))
+/** Tries netem on each host, in a namespace of its own. */
+const hasNetem = (agents: readonly Agent[]): Promise<boolean> => {
+  const argv = ['unshare', '-n', 'tc', 'qdisc', 'add', 'dev', 'lo', 'root', 'netem']
+  return succeeds(Promise.all([...new Set(agents)].map((one) => one.run(argv))))
+}
 
 /** Works on all nodes at the same time, with the links that are shaped at each; there may be none. */
 const onEach = async (
@@ -81,9 +84,9 @@ const onEach = async (
 
 type Ruled = Extract<Shaping, { kind: 'loss' | 'duplicate' }>
 
-const shapeByRules = (agent: Agent, ends: Ends) => {
-  const load = ({ pid }: NetworkMember, script: string): Promise<string> =>
-    agent.runIn(pid, ['nft', '-f', '-'], script)
+const shapeByRules = (agentOf: AgentOf, ends: Ends) => {
+  const load = (member: NetworkMember, script: string): Promise<string> =>
+    agentOf(member).runIn(member.pid, ['nft', '-f', '-'], script)
   const removal = (kind: Ruled['kind']): string =>
     kind === 'loss' ? deleteTables([lossTable]) : deleteDuplicate
   const scriptOf = (shaping: Ruled, member: NetworkMember, there: readonly Place[]): string => {
@@ -99,8 +102,8 @@ const shapeByRules = (agent: Agent, ends: Ends) => {
       ),
     clear: (kind: Ruled['kind']) => onEach(ends, [], (member) => load(member, removal(kind))),
     counts: async (kind: Ruled['kind']): Promise<readonly ShapingCount[]> => {
-      const listed = ends.members.map(({ pid }) =>
-        agent.runIn(pid, ['nft', '-j', 'list', 'ruleset']),
+      const listed = ends.members.map((member) =>
+        agentOf(member).runIn(member.pid, ['nft', '-j', 'list', 'ruleset']),
       )
       const table = kind === 'loss' ? lossTable : duplicateTable
       return (await Promise.all(listed)).flatMap((json) => parseCounts(json, table))
@@ -117,21 +120,21 @@ const oneAtATimeOn = ({ members }: Ends) => {
   return <T>(member: NetworkMember, work: () => Promise<T>): Promise<T> => turns.get(member)!(work)
 }
 
-const shapeByQueue = (agent: Agent, ends: Ends) => {
+const shapeByQueue = (agentOf: AgentOf, ends: Ends) => {
   const inTurn = oneAtATimeOn(ends)
   const clear = (kind: Queued['kind'], member: NetworkMember) =>
-    inTurn(member, () => clearQueue(agent, member, kind))
+    inTurn(member, () => clearQueue(agentOf, member, kind))
   return {
     set: (links: readonly Link[], queued: Queued) =>
       onEach(ends, arrivalsOf(links, ends), (member, there) =>
         there.length === 0
           ? clear(queued.kind, member)
-          : inTurn(member, () => setQueue(agent, member, there, queued)),
+          : inTurn(member, () => setQueue(agentOf, member, there, queued)),
       ),
     clear: (kind: Queued['kind']) => onEach(ends, [], (member) => clear(kind, member)),
     counts: async (kind: Queued['kind']): Promise<readonly ShapingCount[]> => {
       const counted = ends.members.map(async (member) => {
-        const counts = await queueCounts(agent, member, kind)
+        const counts = await queueCounts(agentOf, member, kind)
         return linksAt(member, ends).flatMap(({ link, direction, addresses }) => {
           const found = addressesIn(addresses).flatMap(
             (address) => counts.get(`${direction}:${address}`) ?? [],
@@ -159,7 +162,7 @@ const linksAt = (member: NetworkMember, ends: Ends): readonly Place[] => {
 type Disciplined = Extract<Shaping, { kind: 'rate' | 'delay' | 'reorder' | 'corrupt' }>
 
 /** A node has one tree of disciplines for all kinds, so this remembers which are set. */
-const shapeByDisciplines = (agent: Agent, ends: Ends) => {
+const shapeByDisciplines = (agentOf: AgentOf, ends: Ends) => {
   const inTurn = oneAtATimeOn(ends)
   const shapings = new Map<string, { places: readonly Place[]; shaping: Disciplined }>()
   const shapesAt = (member: NetworkMember): readonly ShapedLink[] => {
@@ -180,7 +183,7 @@ const shapeByDisciplines = (agent: Agent, ends: Ends) => {
       ? `ip link add ${clientsDevice} type ifb && ip link set ${clientsDevice} up && `
       : ''
     const command = `${unshapeScript}; ${links.length === 0 ? 'true' : `${device}tc -batch -`}`
-    return agent.runIn(member.pid, ['sh', '-c', command], shapeScript(links))
+    return agentOf(member).runIn(member.pid, ['sh', '-c', command], shapeScript(links))
   }
   const rebuildAt = async (places: readonly Place[]): Promise<void> => {
     const members = [...byNode(places).keys()]

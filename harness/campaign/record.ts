@@ -1,0 +1,121 @@
+/** Starts, continues and describes the record of a campaign. */
+import { type CampaignRecord, readCampaign } from '../../results/campaign.ts'
+import { defined } from '../../results/defined.ts'
+import { wallTime } from '../clock.ts'
+import { UsageError } from '../errors.ts'
+import { clusterOf, type HuntTarget } from '../hunt/trial.ts'
+import type { Inputs } from '../queue/inputs.ts'
+
+/** A running campaign saves its record every second. After this time without that, it was killed; ms. */
+const SILENCE_MS = 10_000
+
+export const isLive = ({ isRunning, updatedAt }: CampaignRecord): boolean =>
+  isRunning && wallTime().getTime() - Date.parse(updatedAt) < SILENCE_MS
+
+/** Everything that determines the runs, by the names under which a user knows it. */
+export const describeConfiguration = (
+  target: HuntTarget,
+  { schism, files, commit }: Inputs,
+): CampaignRecord['configuration'] => {
+  const { system, workload, faults, nodes, systemVersion, image, timeLimitS, options } = target
+  const short = Object.entries({ ...files, ...defined({ commit }) }).map(([name, digest]) => [
+    name,
+    digest.slice(0, 10),
+  ])
+  return {
+    ...{ system, schism, ...options, ...Object.fromEntries(short) },
+    ...defined({ workload, faults: faults?.join(','), nodes: nodes?.toString() }),
+    ...defined({ version: systemVersion, image, cluster: clusterOf(target) }),
+    'time limit': `${timeLimitS} s`,
+  }
+}
+
+/**
+ * Reads the record of an earlier session, or makes a new one.
+ * @param warn is told what has changed since that session
+ * @throws UsageError if that session still runs, or tested another system
+ */
+export const openRecord = (
+  folder: string,
+  name: string,
+  configuration: CampaignRecord['configuration'],
+  warn: (line: string) => void,
+): CampaignRecord => {
+  const earlier = readCampaign(folder)
+  if (earlier === undefined)
+    return {
+      ...{
+        version: 1,
+        name,
+        configuration,
+        updatedAt: '',
+        isRunning: true,
+        tookMs: 0,
+        nextSeed: 1,
+      },
+      outcomes: { valid: 0, violation: 0, unknown: 0, failed: 0 },
+      ...{ repeats: 0, runsAnHour: 0, situations: [], timeline: [], traits: {} },
+      ...{ trying: [], workers: [], findings: [] },
+    }
+  const before = earlier.configuration
+  const advice = 'choose another name with --campaign'
+  if (isLive(earlier))
+    throw new UsageError(
+      `campaign ${name} was running within the last ${SILENCE_MS / 1000} s: wait, or ${advice}`,
+    )
+  if (before.system !== configuration.system)
+    throw new UsageError(
+      `campaign ${name} tests ${before.system}, not ${configuration.system}: ${advice}`,
+    )
+  const changes = Object.keys({ ...before, ...configuration })
+    .filter((key) => before[key] !== configuration[key])
+    .map((key) => `${key} ${before[key] ?? 'not set'} -> ${configuration[key] ?? 'not set'}`)
+  if (changes.length > 0)
+    warn(
+      `the configuration of campaign ${name} has changed (${changes.join(', ')}); it continues, and tests its open findings again`,
+    )
+  const { queue: _, ...rest } = earlier
+  return { ...rest, configuration }
+}
+
+/** Runs with new seeds. */
+export const countRuns = ({ outcomes }: Pick<CampaignRecord, 'outcomes'>): number =>
+  Object.values(outcomes).reduce((sum, count) => sum + count, 0)
+
+const MOST_POINTS = 400
+
+/** Adds the present to the timeline. Its last point is always the present, and the others are evenly spaced. */
+export const addPoint = (record: CampaignRecord): void => {
+  const { timeline, tookMs, situations, findings } = record
+  const s = tookMs / 1000
+  const [before, last] = timeline.slice(-2)
+  if (last !== undefined && last.s - before!.s < s / MOST_POINTS) timeline.pop()
+  timeline.push({
+    s,
+    runs: countRuns(record),
+    situations: situations.length,
+    findings: findings.length,
+  })
+  if (timeline.length > MOST_POINTS)
+    record.timeline = timeline.filter((_, nth) => nth % 2 === 0 || nth === timeline.length - 1)
+}
+
+const RATE_S = 600
+
+/** Runs with new seeds per hour, in the last minutes of the session that began at this time of the timeline. */
+export const measureRate = ({ timeline }: CampaignRecord, sinceMs: number): number => {
+  const now = timeline.at(-1)!
+  const fromS = Math.max(sinceMs / 1000, now.s - RATE_S)
+  const then = timeline.findLast(({ s }) => s <= fromS) ?? { s: 0, runs: 0 }
+  return now.s > then.s ? Math.round((3600 * (now.runs - then.runs)) / (now.s - then.s)) : 0
+}
+
+export const describeProgress = (record: CampaignRecord): string => {
+  const { outcomes, runsAnHour, situations, findings, repeats } = record
+  const open = findings.filter(({ state }) => state === 'open').length
+  return (
+    `${countRuns(record)} runs (${runsAnHour} an hour): ${outcomes.valid} valid, ${outcomes.violation} violations, ` +
+    `${outcomes.unknown} unknown, ${outcomes.failed} failed; ${repeats} repetitions; ${situations.length} situations; ` +
+    `findings: ${open} open, ${findings.length - open} fixed`
+  )
+}

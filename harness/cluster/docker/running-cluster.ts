@@ -1,0 +1,197 @@
+/** What a run can do with its containers once they have started. */
+import { milliseconds, monotonicMs, realClock, sleep, wallTime } from '../../clock.ts'
+import { EnvironmentError } from '../../errors.ts'
+import type { Processes } from '../../plugin/capabilities/processes.ts'
+import type { Cluster } from '../../plugin/cluster.ts'
+import type { ClusterNode } from '../../plugin/members.ts'
+import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
+import { clusterMembership, insideOnly } from '../membership.ts'
+import type { Agent } from './agent.ts'
+import { runCommand } from './channel.ts'
+import { nodeClocks } from './clocks/clocks.ts'
+import { inspectNode } from './containers.ts'
+import { nodeDisks } from './disks/disks.ts'
+import { syncVolumes } from './disks/storage.ts'
+import type { Engine } from './engine.ts'
+import { nodeLogs } from './follow.ts'
+import type { Images } from './images.ts'
+import { joinClocks, joinDisks, joinProcesses, joinResources } from './join-hosts.ts'
+import { saveLogs } from './logs.ts'
+import { nodeMessages } from './messages.ts'
+import { nodeNetwork } from './network.ts'
+import { type DockerNode, writeFiles } from './node.ts'
+import { nodeProcesses } from './processes.ts'
+import { awaitReady } from './ready.ts'
+import { nodeResources } from './resources.ts'
+import type { Addresses } from './subnet.ts'
+import { nodeTraffic } from './traffic/traffic.ts'
+import { nodeVersions } from './versions.ts'
+
+/** How long the system may take to name its leaders. */
+const primariesTimeoutMs = 2000
+
+interface Parts {
+  readonly hosts: readonly { readonly engine: Engine; readonly agent: Agent }[]
+  /** Removes everything of the run. */
+  readonly remove: () => Promise<unknown>
+  readonly images: Images
+  /** The system's nodes, followed by spare ones. */
+  readonly nodes: readonly DockerNode[]
+  readonly helpers: readonly DockerNode[]
+  /** The same nodes as clients and the system see them. */
+  readonly peers: readonly ClusterNode[]
+  readonly facts: Readonly<Record<string, string>>
+  readonly request: ClusterRequest
+  /** The addresses that clients come from. */
+  readonly host: Addresses
+}
+
+/** Makes a capability for each host, over those of the nodes that are there. */
+const onHosts = <T>(
+  hosts: Parts['hosts'],
+  nodes: readonly DockerNode[],
+  make: (engine: Engine, agent: Agent, there: readonly DockerNode[]) => T,
+) =>
+  hosts.map(({ engine, agent }) => {
+    const there = nodes.filter((node) => node.engine === engine)
+    return { names: there.map(({ name }) => name), capability: make(engine, agent, there) }
+  })
+
+export const runningCluster = (parts: Parts): RunningCluster => {
+  const { hosts, peers, facts, request, host } = parts
+  const { system, systemName } = request
+  const own = system.members(request.nodes).length
+  const nodes = parts.nodes.slice(0, own)
+  const outside = new Set(parts.nodes.slice(own).map(({ name }) => name))
+  const joined = new Set<string>()
+  const processes = insideOnly(
+    joinProcesses(onHosts(hosts, parts.nodes, nodeProcesses)),
+    outside,
+    system,
+  )
+  const members = nodes.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
+  const agentOf = ({ name }: { readonly name: string }): Agent =>
+    hosts.find(({ engine }) => engine === findNode(nodes, name).engine)!.agent
+  const ask = async (node: string, signal: AbortSignal) =>
+    system.wallTime?.(findNode(running.nodes, node), running, signal)
+  const clocks = onHosts(hosts, nodes, (_, agent, there) =>
+    nodeClocks({ agent, nodes: there, ask, warn: request.progress }),
+  )
+  let synced: Promise<unknown> | undefined
+  let begun: Date | undefined
+  const needs = Object.values(request.needs ?? {}).flat()
+  const canReset =
+    system.hasAllInDataFolder === true &&
+    !needs.some((need) => need === 'membership' || need === 'versions')
+  const running: RunningCluster = {
+    nodes: peers.slice(0, own),
+    ...(system.spareDisks === undefined ? {} : { spareDisks: system.spareDisks }),
+    facts,
+    network: nodeNetwork(agentOf, { members, host }),
+    traffic: nodeTraffic(agentOf, { members, host }),
+    processes,
+    clocks: joinClocks(clocks),
+    disks: joinDisks(onHosts(hosts, nodes, (_, agent, there) => nodeDisks(agent, there))),
+    resources: joinResources(onHosts(hosts, nodes, nodeResources)),
+    logs: nodeLogs(nodes),
+    messages: nodeMessages(peers),
+    ...membershipOf(parts, own, processes, outside, joined),
+    ...(system.upgrades === undefined
+      ? {}
+      : { versions: nodeVersions(system.upgrades, parts, () => running) }),
+    uptimeMs: monotonicMs,
+    sleep: (ms, signal) => sleep(realClock(), milliseconds(ms), signal),
+    exec: async (node, argv) => execute(findNode(parts.nodes, node), argv),
+    argv: async (name) => readArgv(findNode(parts.nodes, name)),
+    primaries: () => askPrimaries(request, running),
+    awaitReady: async (deadlineMs, signal) => {
+      const ask = (either: AbortSignal) => system.ready(running, either)
+      await awaitReady({ systemName, nodes, deadlineMs, signal, ask })
+      // Power failures must not undo the system's first start.
+      synced ??= syncAllVolumes(parts)
+      await synced
+    },
+    saveLogs: (folder) => saveLogs([...parts.nodes, ...parts.helpers], folder, begun),
+    ...(canReset
+      ? {
+          reset: async () => {
+            const names = nodes.map(({ name }) => name)
+            if (joined.size > 0) throw new EnvironmentError('the members have changed')
+            await processes.kill(names)
+            await processes.wipe(names)
+            for (const name of names) outside.delete(name)
+            synced = undefined
+            begun = wallTime()
+            await processes.start(names)
+          },
+        }
+      : {}),
+    down: async () => {
+      for (const { capability } of clocks) capability.close()
+      for (const { agent } of hosts) agent.close()
+      await parts.remove()
+    },
+  }
+  return running
+}
+
+const readArgv = async (node: DockerNode): Promise<readonly string[]> => {
+  const { Path, Args } = await inspectNode(node)
+  return [Path, ...Args]
+}
+
+const askPrimaries = async ({ system }: ClusterRequest, cluster: Cluster) => {
+  try {
+    return (await system.primaries?.(cluster, AbortSignal.timeout(primariesTimeoutMs))) ?? []
+  } catch {
+    // Expected during a fault.
+    return []
+  }
+}
+
+const syncAllVolumes = ({ hosts, nodes }: Parts): Promise<unknown> =>
+  Promise.all(
+    hosts.map(({ engine, agent }) =>
+      syncVolumes(
+        agent,
+        nodes.filter((node) => node.engine === engine),
+      ),
+    ),
+  )
+
+/** Absent if the system cannot change its members. */
+const membershipOf = (
+  { nodes, peers, request }: Parts,
+  own: number,
+  processes: Processes,
+  outside: Set<string>,
+  joined: Set<string>,
+): Pick<Cluster, 'membership'> => {
+  const protocol = request.system.membership
+  if (protocol === undefined) return {}
+  return {
+    membership: clusterMembership({
+      protocol,
+      own: peers.slice(0, own),
+      spare: peers.slice(own),
+      outside,
+      processes,
+      write: (name, files) => {
+        joined.add(name)
+        return writeFiles(findNode(nodes, name), files)
+      },
+      messages: nodeMessages(peers),
+      clock: realClock(),
+    }),
+  }
+}
+
+const execute = async (
+  { name, engine, container }: DockerNode,
+  argv: readonly string[],
+): Promise<string> => {
+  const { exitCode, output, errors } = await runCommand(engine, container, argv)
+  if (exitCode === 0) return output
+  const reason = (errors || output).trim().replaceAll(/\s*\n\s*/g, '; ')
+  throw new EnvironmentError(`${name}: ${argv.join(' ')} ended with ${exitCode}: ${reason}`)
+}

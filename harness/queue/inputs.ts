@@ -1,0 +1,79 @@
+/** Makes sure that a worker plays the same runs as its coordinator would: the same schism, and the same files of the user. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { execaSync } from 'execa'
+import type { Case } from '../ci/case.ts'
+import { looksLikeFile } from '../judge/user-file.ts'
+import type { GivenSystem } from '../user-systems/resolve.ts'
+import { version } from '../version.ts'
+import { digestOf } from '../vm/cache.ts'
+
+export interface Inputs {
+  /** schism's version, with a digest of its code. */
+  readonly schism: string
+  /** Path → digest, for the files that runs read. */
+  readonly files: Readonly<Record<string, string>>
+  /** The commit of the working directory, if runs read files: these may import or build others. */
+  readonly commit?: string | undefined
+}
+
+const CODE = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
+
+let build: string | undefined
+
+/** All clones have the same version number, whatever their code is. Reads all of it, once; takes about 50 ms. */
+export const identifyBuild = (): string => {
+  const root = join(import.meta.dirname, '../..')
+  const readCode = (folder: string): readonly Buffer[] =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+      .filter((path) => path.endsWith('.js') && !/(^|\/)page\//.test(path))
+      .toSorted()
+      .map((path) => readFileSync(join(root, folder, path)))
+  build ??= `${version}+${digestOf(...CODE.flatMap(readCode)).slice(0, 8)}`
+  return build
+}
+
+/** The files that name a user's system. */
+export const listSystemFiles = (given: GivenSystem): readonly string[] => {
+  if (typeof given === 'string') return looksLikeFile(given) ? [given] : []
+  if ('compose' in given) return [...given.compose, ...(given.envFiles ?? [])]
+  return 'program' in given ? given.program.split(' ') : []
+}
+
+/** The files that a case of `schism ci` reads. */
+export const listCaseFiles = ({ given, request }: Case): readonly string[] => [
+  ...listSystemFiles(given),
+  ...[request.workload ?? ''].filter(looksLikeFile),
+  ...(request.planFile === undefined ? [] : [request.planFile]),
+]
+
+const digestFile = (path: string): string | undefined =>
+  existsSync(path) && statSync(path).isFile() ? digestOf(readFileSync(path)) : undefined
+
+const readCommit = (): string | undefined =>
+  execaSync('git', ['rev-parse', 'HEAD'], { reject: false }).stdout?.match(/^\w{40,}$/)?.[0]
+
+/** @param paths those that are no files are left out */
+export const readInputs = (paths: readonly string[]): Inputs => {
+  const files = [...new Set(paths)].flatMap((path) => {
+    const digest = digestFile(path)
+    return digest === undefined ? [] : [[path, digest] as const]
+  })
+  const commit = files.length === 0 ? undefined : readCommit()
+  return { schism: identifyBuild(), files: Object.fromEntries(files), commit }
+}
+
+/** Says how this process differs from the coordinator, and what to do; undefined if it does not. */
+export const findDifference = ({ schism, files, commit }: Inputs): string | undefined => {
+  if (schism !== identifyBuild())
+    return `it has schism ${identifyBuild()}, expected ${schism}; install that version and start it again`
+  const advice = `start it in a checkout of the same commit, not in ${process.cwd()}`
+  for (const [path, digest] of Object.entries(files)) {
+    const own = digestFile(path)
+    if (own !== digest)
+      return `${path} ${own === undefined ? 'is missing there' : 'has other content there'}; ${advice}`
+  }
+  const own = commit && readCommit()
+  if (own === undefined || own === commit) return undefined
+  return `it is at commit ${own.slice(0, 10)}, expected ${commit!.slice(0, 10)}; check that out`
+}

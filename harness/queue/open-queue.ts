@@ -1,0 +1,86 @@
+/** Opens the queue of `--queue` for one command. Without an address, it also starts a Redis and a worker on this machine. */
+import { randomBytes } from 'node:crypto'
+import { availableParallelism } from 'node:os'
+import { dockerCluster } from '../cluster/docker/docker.ts'
+import { openEngine } from '../cluster/docker/engine.ts'
+import { clean } from '../cluster/docker/remove.ts'
+import { cleanTempFolders } from '../cluster/docker/temp-folder.ts'
+import { EnvironmentError } from '../errors.ts'
+import { abilities } from '../plugin/capabilities/abilities.ts'
+import { checkQemu } from '../vm/qemu.ts'
+import { Coordinator, type CoordinatorOptions } from './coordinator.ts'
+import { readInputs } from './inputs.ts'
+import { type ClusterName, clusterWords } from './protocol.ts'
+import { connect, startLocalRedis } from './redis.ts'
+import { QueueWorker, type WorkerOptions } from './worker.ts'
+
+/**
+ * Finds out what a worker can run on this machine.
+ * @param jobs runs at the same time; absent: one per core, but real systems and programs have the machine for themselves
+ * @returns `missing`: why it cannot run the other kinds
+ */
+export const inspectMachine = async (wanted: readonly ClusterName[], jobs: number | undefined) => {
+  const needsEngine = wanted.includes('docker') || wanted.includes('vm')
+  const support = needsEngine ? await dockerCluster.support() : []
+  const noEngine = support.find(({ state }) => state === 'missing')?.says
+  const qemu = wanted.includes('vm') ? await checkQemu() : undefined
+  const reasons = {
+    docker: noEngine,
+    vm: noEngine ?? (qemu?.state === 'ok' ? undefined : qemu?.says),
+  }
+  const reasonOf = (cluster: ClusterName) => reasons[cluster as keyof typeof reasons]
+  const usual = { sim: availableParallelism(), vm: availableParallelism(), docker: 1, own: 1 }
+  const possible = wanted.filter((cluster) => reasonOf(cluster) === undefined)
+  const missing = wanted
+    .filter((cluster) => !possible.includes(cluster))
+    .map((cluster) => `cannot run ${clusterWords[cluster]}: ${reasonOf(cluster)}`)
+  if (possible.length === 0) throw new EnvironmentError(missing[0]!)
+  const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
+  const machine: Pick<WorkerOptions, 'capacity' | 'abilities' | 'clean'> = {
+    capacity: Object.fromEntries(possible.map((cluster) => [cluster, jobs ?? usual[cluster]])),
+    abilities: Object.keys(abilities).filter((ability) => !lacking.includes(ability)),
+    clean: () =>
+      needsEngine && !noEngine ? clean(openEngine(), { all: false }) : cleanTempFolders(false),
+  }
+  return { machine, missing }
+}
+
+export interface QueueRequest extends Omit<CoordinatorOptions, 'redis' | 'inputs'> {
+  /** The files that runs read. */
+  readonly files: readonly string[]
+  /** For the worker on this machine, if there is no address. */
+  readonly jobs: number | undefined
+}
+
+/** Gives a coordinator to `use`, and ends everything afterwards. @throws UsageError, EnvironmentError without a Redis */
+export const withQueue = async <T>(
+  request: QueueRequest,
+  use: (coordinator: Coordinator) => Promise<T>,
+): Promise<T> => {
+  const undo: (() => unknown)[] = []
+  try {
+    const local = request.address === '' && (await startLocalRedis(randomBytes(12).toString('hex')))
+    if (local) undo.push(local.stop)
+    const address = local ? local.address : request.address
+    const redis = await connect(address)
+    undo.push(() => redis.disconnect())
+    if (local) {
+      const { machine, missing } = await inspectMachine(request.clusters, request.jobs)
+      if (missing.length > 0) throw new EnvironmentError(missing[0]!)
+      const ending = new AbortController()
+      const more = { address, redis, printLine: () => {}, signal: ending.signal }
+      const working = new QueueWorker({ ...machine, ...more }).work()
+      undo.push(
+        () => working,
+        () => ending.abort(),
+      )
+      request.printLine(`started a queue; more workers on this machine can join ${address}`)
+    }
+    const inputs = readInputs(request.files)
+    const coordinator = new Coordinator({ ...request, address, redis, inputs })
+    undo.push(() => coordinator.close())
+    return await use(coordinator)
+  } finally {
+    for (const step of undo.toReversed()) await step()
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * What a coordinator (`schism ci`, `hunt` or `campaign` with `--queue`) and its workers exchange through Redis. The coordinator
+ * announces a session, with one BullMQ queue for each kind of cluster. Each worker checks once whether it can play the
+ * session's runs, and then takes jobs from the queues of the kinds that it supports.
+ */
+import type { WorkerState } from '../../results/campaign.ts'
+import type { RunRecord } from '../../results/run.ts'
+import type { CaseJob } from '../ci/play.ts'
+import type { Focus } from '../hunt/focus.ts'
+import type { HuntTarget } from '../hunt/trial.ts'
+import type { Budget } from '../judge/limits.ts'
+import type { GivenSystem } from '../user-systems/resolve.ts'
+import type { Inputs } from './inputs.ts'
+
+export type ClusterName = CaseJob['cluster']
+
+export const clusterWords: Readonly<Record<ClusterName, string>> = {
+  sim: 'simulations',
+  docker: 'containers',
+  vm: 'the deterministic machine',
+  own: 'programs',
+}
+
+export interface Session extends Inputs {
+  readonly id: string
+  /** The command, for messages. */
+  readonly title: string
+  readonly clusters: readonly ClusterName[]
+  /** `stopping`: workers interrupt their runs, and still send the results. */
+  readonly state: 'running' | 'stopping' | 'ended'
+}
+
+/** A worker's message about itself, which it repeats while it lives. */
+export interface Presence extends WorkerState {
+  /** Runs at the same time, for each kind of cluster that it supports. */
+  readonly capacity: Readonly<Partial<Record<ClusterName, number>>>
+  /** What faults can use in its containers. */
+  readonly abilities: readonly string[]
+  /** Session → `joined`, or the reason why the worker takes none of its jobs. */
+  readonly sessions: Readonly<Record<string, string>>
+}
+
+export const JOINED = 'joined'
+
+export type Task =
+  /** A case of `schism ci`. */
+  | { readonly kind: 'case'; readonly job: CaseJob }
+  /** A simulated run of a hunt, which leaves no files. */
+  | {
+      readonly kind: 'trial'
+      readonly target: HuntTarget
+      readonly seed: number
+      readonly focus?: Focus | undefined
+    }
+  /** Any other run of a hunt. */
+  | {
+      readonly kind: 'run'
+      readonly given: GivenSystem
+      readonly workload?: string | undefined
+      readonly run: RunRecord
+      readonly budget: Budget
+    }
+
+export interface JobData {
+  readonly task: Task
+  /** The coordinator's folder of all runs. Paths in results and reports name it, and not the worker's. */
+  readonly store: string
+  /** A run that takes longer is ended, ms. */
+  readonly timeoutMs: number
+}
+
+export type Outcome =
+  | {
+      readonly kind: 'done'
+      readonly answer: unknown
+      /** Path below the store → content in base64. */
+      readonly files: Readonly<Record<string, string>>
+    }
+  /** `lost`: the run has no result, but others may have one. The other kinds are the errors of `errors.ts`. */
+  | { readonly kind: 'lost' | 'usage' | 'environment' | 'bug'; readonly message: string }
+
+/** The beginning of all keys in Redis. */
+export const PREFIX = 'schism'
+
+export const nameQueue = (session: string, cluster: ClusterName): string => `${session}-${cluster}`
+
+/** The key of a job's `Outcome`. BullMQ would copy a job's own result into its stream of events, which is too much for files. */
+export const outcomeKey = (session: string, job: string): string =>
+  `${PREFIX}:outcome:${session}:${job}`

@@ -1,0 +1,54 @@
+/** BullMQ's own dashboard, Bull Board, for the queues of all sessions that run. It is read-only. */
+import type { RequestListener } from 'node:http'
+import { createRequire } from 'node:module'
+import { dirname, join } from 'node:path'
+import board from '#vendor/bull-board'
+import adapter from '#vendor/bull-board-adapter'
+import express from '#vendor/bull-board-express'
+import { succeeds } from '../promises.ts'
+import { clusterWords, nameQueue } from '../queue/protocol.ts'
+import { connect, openQueue, sessionsIn } from '../queue/redis.ts'
+
+const PATH = '/queue'
+
+/** The dashboard's page asks for a font on the internet. Nothing may leave the machine. */
+const POLICY =
+  "default-src 'self' data:; style-src 'self' 'unsafe-inline'; script-src 'self' 'unsafe-inline'; frame-ancestors 'none'"
+
+/** @throws UsageError, EnvironmentError if there is no Redis at the address */
+export const openDashboard = async (address: string) => {
+  const redis = await connect(address)
+  const serverAdapter = new express.ExpressAdapter().setBasePath(PATH)
+  const vendor = dirname(createRequire(import.meta.url).resolve('#vendor/bull-board'))
+  const { addQueue, removeQueue } = board.createBullBoard({
+    ...{ queues: [], serverAdapter },
+    options: { uiBasePath: join(vendor, 'ui'), uiConfig: { boardTitle: 'schism' } },
+  })
+  const shown = new Map<string, ReturnType<typeof openQueue>>()
+  const followSessions = async (): Promise<void> => {
+    const sessions = (await sessionsIn(redis).list()).filter(({ state }) => state !== 'ended')
+    const current = new Set<string>()
+    for (const { id, title, clusters } of sessions)
+      for (const cluster of clusters) {
+        const name = nameQueue(id, cluster)
+        current.add(name)
+        if (shown.has(name)) continue
+        shown.set(name, openQueue(redis, id, cluster))
+        const displayName = `${title}: ${clusterWords[cluster]}`
+        addQueue(new adapter.BullMQAdapter(shown.get(name)!, { readOnlyMode: true, displayName }))
+      }
+    for (const [name, queue] of shown)
+      if (!current.has(name)) {
+        shown.delete(name)
+        removeQueue(name)
+        await queue.close()
+      }
+  }
+  const answer: RequestListener = async (request, response) => {
+    await succeeds(followSessions())
+    request.url = `/${request.url!.slice(PATH.length).replace(/^\//, '')}`
+    response.setHeader('Content-Security-Policy', POLICY)
+    serverAdapter.getRouter()(request, response)
+  }
+  return { answer, close: () => redis.disconnect() }
+}
