@@ -13,8 +13,9 @@ const expect = { poll: { timeout: 30_000 } }
 
 /** Left to `npm test` by `npm run check`, which is to be quick: whole matrices and hunts, hard searches, much memory. */
 const slow = [
-  ...['ci', 'hunt'].map((name) => `harness/cli/${name}.test.ts`),
+  ...['campaign', 'ci', 'hunt'].map((name) => `harness/cli/${name}.test.ts`),
   ...['determinism', 'memory'].map((name) => `harness/hunt/${name}.test.ts`),
+  'harness/queue/queue.test.ts',
   'harness/user-systems/programs.test.ts',
   'harness/judge/hard-history.test.ts',
   'checkers/transactions/memory.test.ts',
@@ -85,6 +86,11 @@ const qemu = unless(
   'there is no QEMU, so nothing is replayed in the deterministic machine (apt-get install qemu-system-x86)',
 )
 if (!qemu) docker.test.exclude = [...exclude, 'harness/vm/**']
+const redis = unless(
+  !(process.env.PATH ?? '').split(':').some((folder) => existsSync(`${folder}/redis-server`)),
+  'there is no Redis, so no test uses a queue (apt-get install redis-server)',
+)
+if (!redis) for (const { test } of [unit, docker]) test.exclude = [...test.exclude, '**/queue/**']
 const chromium = unless(
   !existsSync('/usr/bin/chromium'),
   'there is no /usr/bin/chromium, so the report is not opened in a browser (apt-get install chromium)',

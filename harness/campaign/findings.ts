@@ -16,6 +16,8 @@ import { countRunsNeeded, describeAbsence, ERROR_RATE } from './sequential-test.
 /** The rate of a finding is known well enough after so many repetitions have shown it. Others get at most so many runs for that. */
 const MEASURED = { violations: 10, runs: 500 }
 const KEPT_SEEDS = 5
+/** A minimized run is weak if it shows its anomaly in less than this share of so many runs. A session replaces it this often. */
+const WEAK = { share: 0.2, runs: 20, attempts: 2 }
 
 /** What this session knows about a finding. */
 interface Test {
@@ -29,6 +31,7 @@ interface Test {
 }
 
 export class Findings {
+  private readonly replaced = new Map<CampaignFinding, number>()
   private readonly tests = new Map<CampaignFinding, Test>()
 
   /** @param all is updated in place */
@@ -47,17 +50,30 @@ export class Findings {
     return this.all.filter(({ state }) => state === 'open')
   }
 
+  /** Whether more runs could close a finding that this session has not seen. */
+  get isUndecided(): boolean {
+    return this.open.some((one) => !this.isSeen(one) && one.repeats.violations > 0)
+  }
+
   /** Whether a run of this session has shown the finding. */
   isSeen(finding: CampaignFinding): boolean {
     return this.tests.get(finding)!.isSeen
   }
 
-  /** The open finding that explains a violation before it is minimized, if there is one. */
+  /** The open finding that explains a violation before it is minimized. Undefined if there is none, or it needs a better run. */
   findCause({ run, proof }: Violation): CampaignFinding | undefined {
     const faults = listFaults(run)
-    return this.open.find(
+    const cause = this.open.find(
       (one) => one.anomalies.includes(proof.anomaly.type) && this.covers(faults, one.faults),
     )
+    return cause && this.wantsBetterRun(cause) ? undefined : cause
+  }
+
+  /** A weak run would need thousands of repetitions to close its finding. */
+  private wantsBetterRun(finding: CampaignFinding): boolean {
+    const { violations, runs } = finding.repeats
+    const isWeak = runs >= WEAK.runs && violations < WEAK.share * runs
+    return isWeak && (this.replaced.get(finding) ?? 0) < WEAK.attempts
   }
 
   /** Adds a minimized violation: as a new finding, or to the one with its cause. */
@@ -72,7 +88,9 @@ export class Findings {
     )
     const minimized = { anomalies, faults, plan, run: run.id, givenOptions: [...givenOptions] }
     const fresh = { ...minimized, repeats: { violations: 0, runs: 0 }, says: 'not repeated yet' }
-    if (same?.state === 'open' && this.covers(faults, same.faults)) return same
+    if (same?.state === 'open' && this.covers(faults, same.faults) && !this.wantsBetterRun(same))
+      return same
+    if (same) this.replaced.set(same, (this.replaced.get(same) ?? 0) + 1)
     const isFixed = same?.state === 'fixed'
     const finding = same
       ? Object.assign(same, fresh, { state: 'open' })

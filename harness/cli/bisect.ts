@@ -118,5 +118,6 @@ const describeResult = (result: Bisection<Build>, anomaly: string): string => {
   }
   const names = result.firstBad.map(({ name }) => name)
   const first = names.length === 1 ? names[0] : `one of ${names.join('; ')}`
-  return `the first build with ${anomaly} is ${first} (${100 * (1 - ERROR_RATE)} % confidence); the last one without it is ${result.lastGood.name}`
+  const confidence = `${100 * (1 - ERROR_RATE)} % confidence`
+  return `the first build with ${anomaly} is ${first} (${confidence}); the last one without it is ${result.lastGood.name}`
 }

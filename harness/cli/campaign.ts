@@ -68,7 +68,8 @@ async function runCampaign(args: Arguments, signal: AbortSignal): Promise<ExitCo
     if (open.some((finding) => campaign.findings.isSeen(finding))) return exitCodes.violation
     if (signal.aborted) return exitCodes.interrupted
     if (campaign.failure !== undefined) return exitCodes.environment
-    const isUndecided = open.length > 0 || countRuns(record) + record.repeats === runsBefore
+    const isUndecided =
+      campaign.findings.isUndecided || countRuns(record) + record.repeats === runsBefore
     return isUndecided ? exitCodes.unknown : exitCodes.valid
   })
 }

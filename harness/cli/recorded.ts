@@ -24,7 +24,8 @@ export const openRecorded = async (text: string, args: Arguments, signal: AbortS
   const recorded = readRecorded(store, text)
   const { system, words = [system], variables } = recorded.request
   const parsed = yargs(words).options(systemOptions).help(false).version(false).parseSync()
-  const given = { ...parsed, ...defined({ system: parsed._[0], workload: args.text('workload') }) }
+  const workload = args.text('workload') ?? (parsed.program ? recorded.request.workload : undefined)
+  const given = { ...parsed, ...defined({ system: parsed._[0], workload }) }
   const found = await loadSystem(new Arguments(given), variables)
   const { catalog } = found
   const progress = new Progress(args.flag('quiet') || args.flag('json') ? 'quiet' : 'loud')

@@ -56,17 +56,33 @@ export const evolve = async (found: Violation, options: EvolveOptions): Promise<
   return best
 }
 
-interface Variation extends EvolveOptions {
+interface Variation extends Pick<EvolveOptions, 'system'> {
   readonly parent: Violation
   readonly chance: Random
 }
 
 type Change = (run: RunRecord, variation: Variation) => RunRecord
 
+/** The run with times instead of triggers, and with its calls instead of the workload's. */
+const fixTimes = ({ run, executed, calls }: Violation, chance: Random): RunRecord =>
+  withCalls(pickOrKeep(run, replaceTriggers(run, executed), chance), calls)
+
+/** Variants of the same size, each with a new seed. Never ends. */
+export const drawNeighbours = function* (
+  parent: Violation,
+  system: System,
+  chance: Random,
+): Generator<RunRecord> {
+  for (;;) {
+    const changes = Array.from({ length: chance.int(1, 2) }, () => chance.pick(CHANGES))
+    const apply = (run: RunRecord, change: Change) => change(run, { parent, system, chance })
+    yield { ...changes.reduce(apply, fixTimes(parent, chance)), seed: chance.int(0, LARGEST_SEED) }
+  }
+}
+
 const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions): RunRecord => {
   const variation = { ...options, parent, chance }
-  const timed = replaceTriggers(parent.run, parent.executed)
-  const same = withCalls(timed.length > 0 ? chance.pick(timed) : parent.run, parent.calls)
+  const same = fixTimes(parent, chance)
   const cuts = [
     ...(parent.calls.length > SMALL.operations ? [dropCalls, dropCalls, gatherCalls] : []),
     ...(same.schedule.episodes.length > SMALL.episodes ? [dropEpisode, mergeEpisodes] : []),

@@ -10,9 +10,10 @@ import type { PlannedCall } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { System } from '../plugin/system.ts'
+import { random } from '../random.ts'
 import { checkSchedule } from '../schedule/check.ts'
 import { topologyOf } from '../schedule/topology.ts'
-import { evolve } from './evolve.ts'
+import { drawNeighbours, evolve } from './evolve.ts'
 import {
   certainFaults,
   fewerClients,
@@ -33,6 +34,7 @@ import {
   withoutOneFault,
   withSetUp,
 } from './reductions.ts'
+import { isSmall } from './size.ts'
 import type { Violation } from './violation.ts'
 
 export type FindViolation = (
@@ -56,7 +58,7 @@ const FEWEST_SEEDS = 4
 /** Delta debugging gets this share of the time, and random variants the rest. */
 const SYSTEMATIC_SHARE = 1 / 3
 /** Once the run is small, delta debugging gets this share of the rest. Choosing a reliable variant needs time too. */
-const POLISH_SHARE = 0.6
+const POLISH_SHARE = 0.5
 /** No candidate gets more than this share of the time, so that one that is slow or wrong does not use it up. */
 const MOST_SHARE = 1 / 12
 /** The earliest possible end of a run is searched to this precision, s. */
@@ -71,6 +73,7 @@ const FEW = { calls: 12, patienceS: 3000 }
 const NEAR_S = 0.1
 /** Seeds for measuring how reliably a run reproduces, and factors by which it may become slower for that. */
 const STEADY_SEEDS = 16
+const RELIABLE_SEEDS = 12
 const STRETCHES = [1, 2, 4, 8]
 /** One in so many calls may suffice. */
 const THINNED = [64, 16, 4, 2]
@@ -122,7 +125,7 @@ class Shrinking {
     })
     this.seeds = MOST_SEEDS
     await this.withinShare(POLISH_SHARE, () => this.shrinkUntilStable(system))
-    await this.chooseMostReliable()
+    await this.chooseMostReliable(system)
     return this.best
   }
 
@@ -135,20 +138,27 @@ class Shrinking {
   }
 
   /**
-   * A violation that depends on single milliseconds is hard to understand and does not reproduce elsewhere. Runs the
-   * same operations and faults at several speeds and keeps the one that most seeds reproduce.
+   * A violation that depends on single milliseconds is hard to understand and does not reproduce elsewhere. Runs the same
+   * operations and faults at several speeds, then with random changes, and keeps the variant that most seeds reproduce.
    */
-  private async chooseMostReliable(): Promise<void> {
+  private async chooseMostReliable(system: System): Promise<void> {
     const { run } = this.best
     let most = 0
+    const measure = async (candidate: RunRecord): Promise<void> => {
+      const showing = await this.findAll(candidate)
+      if (showing.length <= most) return
+      most = showing.length
+      this.best = showing[0]!
+    }
     for (const stay of STRETCHES)
-      for (const pace of STRETCHES) {
-        const candidate = slowedDown(run, pace, stay)
-        const showing = await this.findAll(candidate)
-        if (showing.length <= most) continue
-        most = showing.length
-        this.best = showing[0]!
-      }
+      for (const pace of STRETCHES)
+        if (most < STEADY_SEEDS) await measure(slowedDown(run, pace, stay))
+    const chance = random(run.seed).fork('neighbours')
+    while (most < RELIABLE_SEEDS && isSmall(this.best)) {
+      const next = await this.findAmong(drawNeighbours(this.best, system, chance), this.until)
+      if (next === undefined) return
+      await measure(next.run)
+    }
   }
 
   /** Plays several seeds and returns the violations that show the anomaly, that of the lowest seed first. */

@@ -80,7 +80,8 @@ export class Coordinator {
   private withdrawAtMs = Number.POSITIVE_INFINITY
   /** Subject → the last message about it. */
   private readonly said = new Map<string, string>()
-  private readonly begunMs = monotonicMs()
+  /** Since when the queue answers. Workers need a moment to show up. */
+  private connectedMs = monotonicMs()
   private readonly ending = new AbortController()
   private readonly ticking: Promise<void>
 
@@ -246,6 +247,7 @@ export class Coordinator {
       const refusal = problem?.name === 'ReplyError' && `refuses commands (${problem.message})`
       const says = problem ? `${refusal || 'does not answer'}; waiting for it` : 'is back'
       this.say('queue', `${queue} ${says}`, warn)
+      if (problem) this.connectedMs = monotonicMs()
       if (problem && this.isWithdrawing) this.abandonJobs()
       await succeeds(delay(TICK_MS, undefined, { signal }))
     }
@@ -266,7 +268,7 @@ export class Coordinator {
   }
 
   private reportWaiting(clusters: readonly ClusterName[]): void {
-    if (monotonicMs() - this.begunMs < PATIENCE_MS) return
+    if (monotonicMs() - this.connectedMs < PATIENCE_MS) return
     const start = `npx schism worker --queue ${this.shownAddress}`
     for (const cluster of new Set(clusters))
       if (this.workersFor(cluster).length > 0) this.said.delete(cluster)

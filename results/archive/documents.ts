@@ -4,6 +4,7 @@
  * fields may come at any time. Nothing of this is loaded by the commands themselves.
  */
 import { z } from 'zod'
+import { campaignRecord } from '../campaign.ts'
 import { ciRecord, violationShare } from '../ci/record.ts'
 import { huntRecord } from '../finding.ts'
 import { playedVersion } from '../known-bug.ts'
@@ -52,6 +53,13 @@ const option = z.object({
 const plugIn = { name: z.string(), summary: z.string() }
 const unavailable = z.string().exactOptional().describe('reason why this machine cannot run it')
 
+const build = z.object({
+  name: z.string(),
+  version: z.string().exactOptional(),
+  image: z.string().exactOptional(),
+  commit: z.string().exactOptional(),
+})
+
 /** Command → what its `--json` prints. */
 export const documents: Readonly<Record<string, z.ZodObject>> = {
   test: versioned({
@@ -84,6 +92,20 @@ export const documents: Readonly<Record<string, z.ZodObject>> = {
     trials: z.array(trial),
   }),
   ci: ciRecord,
+  campaign: versioned({ folder: z.string(), campaign: campaignRecord }),
+  worker: versioned({ name: z.string(), runs: count }),
+  bisect: versioned({
+    anomaly: z.string(),
+    outcome: z.enum(['found', 'always', 'not-reproduced', 'interrupted']),
+    lastGood: build.exactOptional(),
+    firstBad: z
+      .array(build)
+      .exactOptional()
+      .describe('more than one if builds before the first bad one could not be tested'),
+    steps: z.array(
+      z.object({ build, state: z.enum(['bad', 'good', 'skipped']), runs: count, says: z.string() }),
+    ),
+  }),
   merge: ciRecord,
   check: versioned({
     results: z.array(verdictRecord).describe('one verdict per input, in the same order'),

@@ -1,0 +1,53 @@
+# GitHub: a nightly campaign with four workers. Validated against the schema of workflows, but NOT RUN by us.
+# The secret SCHISM_QUEUE is the address of a Redis that the runners can reach: rediss://:PASSWORD@HOST:PORT.
+name: campaign
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+concurrency: campaign
+env:
+  SCHISM_QUEUE: ${{ secrets.SCHISM_QUEUE }}
+jobs:
+  worker:
+    runs-on: ubuntu-latest
+    timeout-minutes: 200
+    strategy:
+      fail-fast: false
+      matrix:
+        worker: [1, 2, 3, 4]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - run: npm ci
+      - run: npx schism worker --name runner-${{ matrix.worker }} --once --budget 190m
+  campaign:
+    runs-on: ubuntu-latest
+    timeout-minutes: 200
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - run: npm ci
+      # The campaign continues from the record of the last night.
+      - uses: actions/cache/restore@v4
+        with:
+          path: results/campaigns
+          key: campaign-${{ github.run_id }}
+          restore-keys: campaign-
+      - run: npx schism campaign ./my-system.ts --queue "$SCHISM_QUEUE" --budget 170m
+      - if: always()
+        uses: actions/cache/save@v4
+        with:
+          path: results/campaigns
+          key: campaign-${{ github.run_id }}
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: campaign
+          path: results

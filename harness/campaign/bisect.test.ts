@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest'
+import { random } from '../random.ts'
+import { bisect } from './bisect.ts'
+
+const builds = Array.from({ length: 20 }, (_, nth) => nth)
+
+/** From `first` on, builds show the finding in this share of their runs. */
+const search = (first: number, share: number, seed = 1, broken: readonly number[] = []) => {
+  const chance = random(seed)
+  return bisect({
+    ...{ builds, mostRuns: 100, report: () => {} },
+    prepare: async (build) =>
+      broken.includes(build)
+        ? 'does not compile'
+        : async () => build >= first && chance.float() < share,
+  })
+}
+
+test('a finding that shows in one of four runs is traced to the wrong build in at most 1 % of the searches', async () => {
+  let wrong = 0
+  for (let seed = 0; seed < 2000; seed++) {
+    const first = 1 + (seed % 19)
+    const result = await search(first, 0.25, seed)
+    if (result.outcome !== 'found' || result.firstBad[0] !== first) wrong++
+  }
+  expect(wrong).toBeLessThanOrEqual(20)
+})
+
+test('a bad build costs one run if the finding always shows', async () => {
+  const { steps } = await search(3, 1)
+  expect(steps.length).toBeLessThanOrEqual(6)
+  for (const { state, runs } of steps.slice(1))
+    expect(runs).toBeLessThanOrEqual(state === 'bad' ? 1 : 7)
+})
+
+test('builds that cannot be tested widen the answer', async () => {
+  expect(await search(10, 1, 1, [9, 10])).toMatchObject({ lastGood: 8, firstBad: [9, 10, 11] })
+  expect(await search(4, 1, 1, [9, 10])).toMatchObject({ lastGood: 3, firstBad: [4] })
+})
+
+test('says so if all builds show it, or the newest does not', async () => {
+  expect((await search(0, 1)).outcome).toBe('always')
+  expect((await search(20, 1)).outcome).toBe('not-reproduced')
+})

@@ -1,0 +1,82 @@
+import { expect, test } from 'vitest'
+import type { CampaignFinding } from '../../results/campaign.ts'
+import { loadCatalog } from '../catalog.ts'
+import type { KeptRun } from '../hunt/keep.ts'
+import type { Violation } from '../hunt/violation.ts'
+import { Findings } from './findings.ts'
+
+const catalog = await loadCatalog()
+const open = (all: CampaignFinding[] = []) => new Findings(all, catalog, () => {})
+
+/** Only what the grouping reads, of a violation and of its minimized run. */
+const showing = (type: string, ...faults: readonly string[]) =>
+  ({
+    run: { id: faults.join(), schedule: { episodes: faults.map((fault) => ({ fault })) } },
+    proof: { anomaly: { type } },
+    verdict: { anomalies: [{ type }] },
+    plan: { violates: { summary: type } },
+  }) as unknown as KeptRun & Violation
+
+/** Repeats findings as long as they ask for it. @returns the number of runs */
+const repeatAll = async (findings: Findings, play: (nth: number) => boolean | undefined) => {
+  for (let runs = 0; ; runs++) {
+    const finding = findings.chooseRepeat(new Set())
+    if (finding === undefined) return runs
+    await findings.repeat(finding, async () => play(runs + 1))
+  }
+}
+
+/** A finding of an earlier session, whose run showed it in 10 of 30 repetitions. */
+const measure = async (): Promise<CampaignFinding[]> => {
+  const findings = open()
+  findings.add(showing('lost', 'kill'), [])
+  await repeatAll(findings, (nth) => nth % 3 === 0)
+  return findings.all
+}
+
+test('the same anomaly with the same kinds of faults is one finding', () => {
+  const findings = open()
+  const first = findings.add(showing('stale-read', 'partition'), [])
+  expect(findings.findCause(showing('stale-read', 'loss', 'kill'))).toBe(first)
+  expect(findings.findCause(showing('lost', 'partition'))).toBeUndefined()
+  expect(findings.findCause(showing('stale-read', 'clock-jump'))).toBeUndefined()
+  expect(findings.add(showing('stale-read', 'clock-jump'), []).id).toBe('F2')
+})
+
+test('a run that needs fewer kinds of faults takes the place of the earlier one', () => {
+  const findings = open()
+  findings.add(showing('lost', 'partition', 'kill'), [])
+  findings.add(showing('lost', 'kill'), [])
+  expect(findings.all).toMatchObject([{ id: 'F1', faults: ['kill'] }])
+})
+
+test('a later session closes a finding that no longer occurs, and reopens it when it does', async () => {
+  const findings = open(await measure())
+  expect(await repeatAll(findings, () => false)).toBe(15)
+  expect(findings.all[0]!.says).toBe(
+    'not seen in 15 runs where 1 in 3 used to fail: fixed with 99 % confidence',
+  )
+  const later = open(findings.all)
+  expect(later.findCause(showing('lost', 'kill'))).toBeUndefined()
+  const again = later.add(showing('lost', 'kill'), [])
+  expect(again.history.map(({ event }) => event)).toEqual(['found', 'fixed', 'reopened'])
+})
+
+test('one violation ends the test, and runs without a verdict close nothing', async () => {
+  const seen = open(await measure())
+  expect(await repeatAll(seen, (nth) => nth === 14)).toBe(14)
+  const broken = open(await measure())
+  await repeatAll(broken, () => undefined)
+  expect([...seen.all, ...broken.all].map(({ state }) => state)).toEqual(['open', 'open'])
+  expect(broken.isUndecided).toBe(true)
+})
+
+test('a finding stays open while one of its failing seeds may still show it', async () => {
+  const findings = open(await measure())
+  const [finding] = findings.all as [CampaignFinding]
+  await findings.awaitRuns(finding, async () => {
+    for (let runs = 0; runs < 20; runs++) await findings.repeat(finding, async () => false)
+    expect(finding.state).toBe('open')
+  })
+  expect(finding.state).toBe('fixed')
+})

@@ -1,0 +1,80 @@
+/** A real Redis and real workers, for tests and benchmarks of queues. */
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { execa } from 'execa'
+import { findFreePort } from '../queue/redis.ts'
+import { pathInPackage } from '../version.ts'
+
+const SCHISM = join(process.cwd(), pathInPackage('bin/schism.mjs'))
+
+export interface Place {
+  readonly cwd: string
+  readonly env?: Readonly<Record<string, string>>
+  /** Another copy of `bin/schism.mjs`. */
+  readonly bin?: string
+}
+
+/** Starts a command of schism in a process of its own. */
+export const startSchism = (args: readonly string[], { cwd, env, bin = SCHISM }: Place) => {
+  const child = execa('node', [bin, ...args], {
+    cwd,
+    env: { NO_COLOR: '1', ...env },
+    reject: false,
+  })
+  let printed = ''
+  for (const output of [child.stdout, child.stderr])
+    output.on('data', (chunk) => {
+      printed += chunk
+    })
+  /** Waits until it has printed this. @throws Error if it ends first */
+  const awaitText = async (pattern: RegExp): Promise<void> => {
+    while (!pattern.test(printed)) {
+      if (child.exitCode !== null) throw new Error(`ended without ${pattern}:\n${printed}`)
+      await delay(50)
+    }
+  }
+  return { child, awaitText, printed: () => printed }
+}
+
+export type Started = ReturnType<typeof startSchism>
+
+/** Starts a Redis that keeps nothing on disk, so that a restart loses all its jobs. */
+export const startQueue = async () => {
+  const port = await findFreePort()
+  const address = `redis://127.0.0.1:${port}`
+  const start = () =>
+    execa('redis-server', ['--port', `${port}`, '--bind', '127.0.0.1', '--save', ''], {
+      reject: false,
+    })
+  const ask = async (...words: readonly string[]) =>
+    (await execa('redis-cli', ['-p', `${port}`, ...words], { reject: false })).stdout
+  let server = start()
+  while ((await ask('ping')) !== 'PONG') await delay(20)
+  const workers: Started[] = []
+  const kill = async (): Promise<void> => {
+    server.kill('SIGKILL')
+    await server
+  }
+  const stopWorkers = (): Promise<unknown> =>
+    Promise.all(
+      workers.splice(0).map(({ child }) => {
+        child.kill()
+        return child
+      }),
+    )
+  return {
+    ...{ address, ask, stopWorkers },
+    startWorker: async (name: string, place: Place, ...args: readonly string[]) => {
+      const worker = startSchism(['worker', '--queue', address, '--name', name, ...args], place)
+      workers.push(worker)
+      await worker.awaitText(/waits at/)
+      return worker
+    },
+    restart: async (): Promise<void> => {
+      await kill()
+      await delay(1000)
+      server = start()
+    },
+    stop: () => stopWorkers().then(kill),
+  }
+}
