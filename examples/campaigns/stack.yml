@@ -17,7 +17,8 @@ services:
       SCHISM_QUEUE: redis://:${PASSWORD}@${MANAGER}:6379
     # The nodes of a run are containers of the host, and clients reach them through the host's network.
     networks: [host]
-    volumes: ['/var/run/docker.sock:/var/run/docker.sock']
+    volumes:
+      - { type: bind, source: '${DOCKER_SOCKET:-/var/run/docker.sock}', target: /var/run/docker.sock }
     stop_grace_period: 2m
     deploy:
       mode: global

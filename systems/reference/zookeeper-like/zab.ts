@@ -93,7 +93,8 @@ export class Zab<Txn> implements Replica<Txn> {
       this.following = undefined
     this.leading?.tick()
     if (!this.following && !this.leading) this.elect()
-    world.after(TICK_MS, () => this.tick())
+    // With a fixed period, two candidates could depose each other in the same rhythm for ever.
+    world.after(TICK_MS * (0.5 + world.random()), () => this.tick())
   }
 
   private receiveVote(src: string, vote: Vote): void {
