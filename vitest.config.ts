@@ -90,7 +90,9 @@ const redis = unless(
   !(process.env.PATH ?? '').split(':').some((folder) => existsSync(`${folder}/redis-server`)),
   'there is no Redis, so no test uses a queue (apt-get install redis-server)',
 )
-if (!redis) for (const { test } of [unit, docker]) test.exclude = [...test.exclude, '**/queue/**']
+if (!redis)
+  for (const { test } of [unit, docker, browser])
+    test.exclude = [...test.exclude, '**/queue/**', '**/campaign.browser.test.ts']
 const chromium = unless(
   !existsSync('/usr/bin/chromium'),
   'there is no /usr/bin/chromium, so the report is not opened in a browser (apt-get install chromium)',

@@ -247,6 +247,21 @@ describe('saga-outcome', () => {
     ])
   })
 
+  test('a coordinator that gives up every saga is not called valid', () => {
+    const judge = (...states: readonly string[]) => {
+      const events = states.flatMap((state, key) => {
+        const status = { state, steps: [state === 'completed' ? [1, 0] : [0, 0]] }
+        return Object.entries({ start: { refusedAt: null }, read: status }).flatMap(([f, value]) =>
+          (['invoke', 'ok'] as const).map((type) => ({ process: 0, type, f, key, value })),
+        )
+      })
+      const history = History.from(events.map((event, index) => ({ ...event, index, time: index })))
+      return check(history, unlimited).valid
+    }
+    const givenUp = Array<string>(20).fill('compensated')
+    expect([judge(...givenUp), judge(...givenUp, 'completed')]).toEqual(['unknown', true])
+  })
+
   test('an outcome is final, and no step outlives a forgotten saga', () => {
     const read = (state: string, undone: number): Op => ['read', { state, steps: [[1, undone]] }]
     expect(inTurn(check, ['start', {}], read('completed', 0), read('compensated', 1))).toBe(

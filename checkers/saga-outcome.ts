@@ -40,7 +40,24 @@ const isStatus = ({ state, steps }: SagaStatus): boolean =>
 export const hasEffect = ({ steps }: SagaStatus): boolean =>
   steps.some(([done, undone]) => done > undone)
 
+/** A coordinator may compensate any saga. If it does so with this many and completes none, the run has tested nothing. */
+const MOST_GIVEN_UP = 20
+
 export const sagaOutcomeWith = (graceMs: number): Checker =>
+  Object.assign<Checker, Checker>(
+    (history, limits) => {
+      const ended = { completed: 0, givenUp: 0 }
+      const verdict = checkSagas(graceMs, ended)(history, limits)
+      if (verdict.valid !== true || ended.completed > 0 || ended.givenUp < MOST_GIVEN_UP)
+        return verdict
+      const reason = `vacuous: no saga completed; ${ended.givenUp} were compensated although no service had to refuse`
+      return { ...verdict, valid: 'unknown', reason, vacuous: true }
+    },
+    checkSagas(graceMs, { completed: 0, givenUp: 0 }),
+  )
+
+/** @param ended is updated with each saga */
+const checkSagas = (graceMs: number, ended: { completed: number; givenUp: number }): Checker =>
   defineRules<SagaCall>(
     'saga-outcome',
     { start: ['any value', () => true], read: ['{state, steps: [[done, undone], …]}', isStatus] },
@@ -50,6 +67,8 @@ export const sagaOutcomeWith = (graceMs: number): Checker =>
       const [completed, compensated] = states
         .slice(2)
         .map((state) => reads.find(({ value }) => value.state === state))
+      if (completed) ended.completed++
+      if (compensated && updates.every(({ value }) => value.refusedAt === null)) ended.givenUp++
       if (completed && compensated)
         report(
           'changed-outcome',

@@ -3,10 +3,9 @@
  * sessions. Then it plays new seeds (`seed-chooser.ts`), and between them it repeats its findings, to measure how often they occur
  * and to notice when they are fixed (`findings.ts`).
  */
-import { mkdirSync } from 'node:fs'
 import { CAMPAIGN_FILE, type CampaignFinding, type CampaignRecord } from '../../results/campaign.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { attempt, writeWhole } from '../../results/store.ts'
+import { writeWhole } from '../../results/store.ts'
 import type { Catalog } from '../catalog.ts'
 import { monotonicMs, wallTime } from '../clock.ts'
 import { failuresOf, UsageError, WithdrawnRun } from '../errors.ts'
@@ -67,10 +66,9 @@ export class Campaign {
     )
   }
 
-  /** Runs one session. @throws StoreError if the folder cannot be made; what the hunter throws */
+  /** Runs one session. @throws what the hunter throws */
   async run(): Promise<void> {
-    const { hunter, folder, record, printLine, signal } = this.options
-    attempt(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
+    const { hunter, record, printLine, signal } = this.options
     let saves = 0
     this.save(true)
     const timer = setInterval(() => {

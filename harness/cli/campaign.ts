@@ -1,9 +1,10 @@
 /** `schism campaign`: hunts until the time is over, groups the violations by cause, and continues where it stopped last time. */
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import chalk from 'chalk'
 import { type CampaignRecord, campaignsBeside } from '../../results/campaign.ts'
 import { findingFiles } from '../../results/finding.ts'
-import { files } from '../../results/store.ts'
+import { attempt, files } from '../../results/store.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import {
   countRuns,
@@ -52,6 +53,9 @@ async function runCampaign(args: Arguments, signal: AbortSignal): Promise<ExitCo
     const warn = (line: string): void => console.error(`schism: ${line}`)
     const configuration = describeConfiguration(target, readInputs(opened.files))
     const record = openRecord(folder, name, configuration, warn)
+    // `schism serve` needs the store, and a simulation writes to it only after a violation.
+    for (const path of [store, folder])
+      attempt(path, 'cannot be made', () => mkdirSync(path, { recursive: true }))
     if (coordinator) record.queue = coordinator.shownAddress
     const runsBefore = countRuns(record) + record.repeats
     const budgetMs = limitMs ?? (mostRuns === undefined ? opened.usualBudgetMs : Infinity)

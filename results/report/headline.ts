@@ -95,7 +95,8 @@ const describeViolation = (findings: Findings): string => {
   }
   const others = verdict.anomalies.length - 1
   const more = others === 0 ? '' : `, and ${counted(others, 'more anomaly', 'more anomalies')}`
-  const describe = anomalySentences[anomaly.type]
+  // These sentences speak of one object, such as a set. The workloads `ids`, `jobs` or `sagas` have none.
+  const describe = run?.workload.endsWith('s') ? undefined : anomalySentences[anomaly.type]
   return `${system} ${describe?.(anomaly, findings) ?? `shows ${line(anomaly.type, 60)}: ${line(anomaly.summary)}`}${more}`
 }
 

@@ -1,0 +1,42 @@
+/**
+ * `npm run bench -- campaign [SYSTEM BUG]`: runs until the first violation, for a campaign's choice of seeds and for random ones,
+ * in twenty repetitions that each start without knowledge.
+ */
+import { listTraits, SeedChooser } from '../harness/campaign/seed-chooser.ts'
+import { loadCatalog } from '../harness/catalog.ts'
+import { drawTrial, playTrial } from '../harness/hunt/trial.ts'
+import { median, table } from './measure.ts'
+
+const REPETITIONS = 20
+const [system = 'leases', bug = 'LE1'] = process.argv.slice(3)
+const catalog = await loadCatalog()
+const draw = (seed: number) =>
+  drawTrial({ system, options: { bug }, timeLimitS: 10 }, seed, catalog)
+
+const countRandom = async (from: number): Promise<number> => {
+  for (let runs = 1; ; runs++)
+    if ((await playTrial(draw(from + runs), catalog)).outcome === 'violation') return runs
+}
+
+const countChosen = async (nextSeed: number): Promise<number> => {
+  const knowledge = { nextSeed, traits: {}, situations: [] }
+  const chooser = new SeedChooser(knowledge, (seed) => listTraits(draw(seed)))
+  for (let runs = 1; ; runs++) {
+    const { seed, traits } = chooser.choose()
+    const { outcome, simulated } = await playTrial(draw(seed), catalog)
+    if (outcome === 'violation') return runs
+    chooser.learn(traits, simulated.situations, 0)
+  }
+}
+
+const rows: (string | number)[][] = []
+for (const [name, count] of Object.entries({ random: countRandom, campaign: countChosen })) {
+  const counts: number[] = []
+  const begun = performance.now()
+  for (let nth = 1; nth <= REPETITIONS; nth++) counts.push(await count(nth * 1_000_000))
+  const mean = counts.reduce((sum, runs) => sum + runs) / REPETITIONS
+  const seconds = (performance.now() - begun) / 1000 / REPETITIONS
+  rows.push([name, median(counts), mean, Math.max(...counts), seconds])
+}
+console.log(`runs until ${system} ${bug} shows, in ${REPETITIONS} repetitions`)
+console.log(table(['seeds', 'median', 'mean', 'most', 'mean seconds'], rows))

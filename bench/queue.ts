@@ -1,0 +1,65 @@
+/**
+ * `npm run bench -- queue`: 300 runs on three workers, of which one is killed halfway while Redis restarts; then the throughput of
+ * four workers, compared with `--jobs 2` without a queue. Needs redis-server, and is meant for two cores.
+ */
+import assert from 'node:assert/strict'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { startQueue, startSchism } from '../harness/testing/queue.ts'
+import { median, table } from './measure.ts'
+
+const RUNS = 1500
+const ROUNDS = 3
+const cwd = mkdtempSync(join(tmpdir(), 'schism-bench-'))
+const place = { cwd, env: { TMPDIR: join(cwd, 'tmp') } }
+mkdirSync(place.env.TMPDIR)
+const queue = await startQueue()
+const startWorkers = (count: number) =>
+  Promise.all(
+    Array.from({ length: count }, (_, nth) =>
+      queue.startWorker(`w${nth}`, place, '--cluster', 'sim', '--jobs', '1'),
+    ),
+  )
+
+/** @returns runs per second, from the start of the command to its end */
+const hunt = async (runs: number, ...options: readonly string[]): Promise<number> => {
+  const begun = performance.now()
+  const args = ['hunt', 'raft', '--seeds', `1..${runs}`, '--json', ...options]
+  const { trials } = JSON.parse((await startSchism(args, place).child).stdout)
+  const seeds = trials.map(({ seed }: { seed: number }) => seed)
+  assert.deepEqual(
+    seeds,
+    Array.from({ length: runs }, (_, nth) => nth + 1),
+  )
+  return (1000 * runs) / (performance.now() - begun)
+}
+
+try {
+  const [doomed] = await startWorkers(3)
+  const hunted = hunt(300, '--queue', queue.address)
+  while (!/:run-1[5-9]\d$/m.test(await queue.ask('keys', 'schism:*:run-*'))) await delay(200)
+  doomed!.child.kill('SIGKILL')
+  await queue.restart()
+  await hunted
+  await queue.stopWorkers()
+  assert.deepEqual(
+    [await queue.ask('keys', 'schism:*-sim:*'), readdirSync(place.env.TMPDIR)],
+    ['', []],
+  )
+  console.log('300 runs, one worker killed, Redis restarted: 300 results, each once, nothing left')
+
+  await startWorkers(4)
+  const rounds: [alone: number, queued: number, ratio: number][] = []
+  for (let nth = 0; nth < ROUNDS; nth++) {
+    const alone = await hunt(RUNS, '--jobs', '2')
+    const queued = await hunt(RUNS, '--queue', queue.address)
+    rounds.push([alone, queued, queued / alone])
+  }
+  console.log(table(['--jobs 2, runs/s', '4 workers, runs/s', 'ratio'], rounds))
+  console.log(`median ratio: ${median(rounds.map(([, , ratio]) => ratio)).toFixed(2)}`)
+} finally {
+  await queue.stop()
+  rmSync(cwd, { recursive: true })
+}
