@@ -10,7 +10,12 @@ import { attempt, StoreError } from './store.ts'
 
 const count = z.int().nonnegative()
 
-const share = z.object({ violations: count, runs: count })
+const share = z
+  .object({ violations: count, runs: count })
+  .refine(
+    ({ violations, runs }) => violations <= runs,
+    'expected at most as many violations as runs',
+  )
 export type Share = z.infer<typeof share>
 
 const workerState = z.object({
@@ -25,7 +30,9 @@ export type WorkerState = z.infer<typeof workerState>
 
 const finding = z.object({
   id: z.string(),
-  state: z.enum(['open', 'fixed']),
+  state: z
+    .enum(['open', 'fixed', 'gone'])
+    .describe('gone: no longer seen, but too rare for a test'),
   anomalies: z.array(z.string()).describe('anomalies of the minimized run'),
   faults: z.array(z.string()).describe('faults of the minimized run'),
   count: count.describe('runs with new seeds that showed it'),
@@ -38,7 +45,7 @@ const finding = z.object({
   history: z.array(
     z.object({
       at: z.string(),
-      event: z.enum(['found', 'seen', 'fixed', 'reopened']),
+      event: z.enum(['found', 'simplified', 'seen', 'fixed', 'gone', 'reopened']),
       says: z.string(),
     }),
   ),

@@ -59,7 +59,11 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
     // Older builds may show the finding less often than the last one, so every bad build corrects the estimate.
     if (violations > 0)
       rate = { violations: violations + (rate?.violations ?? 0), runs: runs + (rate?.runs ?? 0) }
-    steps.push({ build, state, runs, says })
+    const cost =
+      steps.length === 0 && rate
+        ? `; a good build will need ${countRunsNeeded(rate, errorRate)} runs`
+        : ''
+    steps.push({ build, state, runs, says: says + cost })
     report(steps.at(-1)!)
     return state
   }
@@ -82,14 +86,17 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
   return { steps, outcome: 'found', lastGood: builds[good]!, firstBad }
 }
 
-/** Plays until there are so many violations or so many runs with a verdict. */
+/** Plays until there are so many violations. Gives up after so many runs with a verdict, for each violation that it still needs. */
 const playUntil = async (
   play: (() => Promise<Attempt>) | string,
   limit: Share,
 ): Promise<Share & { readonly problem?: string }> => {
   const seen = { violations: 0, runs: 0 }
   if (typeof play === 'string') return { ...seen, problem: play }
-  for (let problems = 0; seen.violations < limit.violations && seen.runs < limit.runs; ) {
+  for (
+    let problems = 0;
+    seen.violations < limit.violations && seen.runs < limit.runs * (1 + seen.violations);
+  ) {
     const attempt = await play()
     if (typeof attempt === 'boolean') {
       seen.runs++

@@ -31,12 +31,15 @@ export interface CampaignOptions {
   readonly shrinkMs: number
   /** The session ends after so many new seeds. */
   readonly mostRuns: number
+  readonly hasWorkers: boolean
   readonly listWorkers: () => CampaignRecord['workers']
   readonly printLine: (line: string) => void
   readonly warn: (line: string) => void
   readonly signal: AbortSignal
 }
 
+/** Violations that may wait for the end of a minimization; each holds all calls of its run. */
+const MOST_WAITING = 200
 const SAVE_MS = 1000
 const SAVES_A_LINE = 10
 
@@ -52,6 +55,8 @@ export class Campaign {
   /** Findings whose minimized run is impossible in the present configuration. */
   private readonly impossible = new Set<CampaignFinding>()
   private readonly inTurn = oneAtATime()
+  private readonly earlier: Pick<CampaignRecord, 'outcomes' | 'repeats'>
+  private waiting = 0
   private newSeeds = 0
   private turns = 0
   private saveFailure: string | undefined
@@ -59,6 +64,7 @@ export class Campaign {
   constructor(private readonly options: CampaignOptions) {
     const { record, target, catalog, printLine } = options
     this.earlierMs = record.tookMs
+    this.earlier = { outcomes: { ...record.outcomes }, repeats: record.repeats }
     this.findings = new Findings(record.findings, catalog, printLine)
     this.chooser = new SeedChooser(record, (seed) => listTraits(drawTrial(target, seed, catalog)))
     this.oldSeeds = this.findings.open.flatMap((finding) =>
@@ -68,15 +74,17 @@ export class Campaign {
 
   /** Runs one session. @throws what the hunter throws */
   async run(): Promise<void> {
-    const { hunter, record, printLine, signal } = this.options
+    const { hunter, hasWorkers, printLine, signal } = this.options
+    // Workers go on while violations wait to be minimized. Without workers, minimizing needs this machine.
+    const width = () => hunter.width() + (hasWorkers ? Math.min(this.waiting, MOST_WAITING) : 0)
     let saves = 0
     this.save(true)
     const timer = setInterval(() => {
       this.save(true)
-      if (++saves % SAVES_A_LINE === 0) printLine(describeProgress(record))
+      if (++saves % SAVES_A_LINE === 0) printLine(this.describeSession())
     }, SAVE_MS)
     try {
-      await keepBusy(hunter.width, () =>
+      await keepBusy(width, () =>
         this.startNext()?.catch((error: unknown) => {
           if (!signal.aborted && !(error instanceof WithdrawnRun)) throw error
         }),
@@ -85,6 +93,11 @@ export class Campaign {
       clearInterval(timer)
       this.save(false)
     }
+  }
+
+  /** The counts of this session, in one line. */
+  describeSession(): string {
+    return describeProgress(this.options.record, this.earlier)
   }
 
   private get leftMs(): number {
@@ -110,14 +123,13 @@ export class Campaign {
     const { hunter, record, target, catalog } = this.options
     this.newSeeds++
     const { seed, traits } = this.chooser.choose()
-    await this.show(`seed ${seed}: ${describeRun(drawTrial(target, seed, catalog))}`, async () => {
-      const { summary, newSituations, violation } = await hunter.playSeed(seed)
-      record.outcomes[summary.outcome]++
-      if (summary.outcome === 'failed') this.failure ??= `seed ${seed} failed: ${summary.says}`
-      const finding = violation && (await this.classify(violation))
-      if (finding) this.findings.count(finding, seed)
-      this.chooser.learn(traits, newSituations, finding?.count ?? 0)
-    })
+    const says = `seed ${seed}: ${describeRun(drawTrial(target, seed, catalog))}`
+    const { summary, newSituations, violation } = await this.show(says, () => hunter.playSeed(seed))
+    record.outcomes[summary.outcome]++
+    if (summary.outcome === 'failed') this.failure ??= `seed ${seed} failed: ${summary.says}`
+    const finding = violation && (await this.classify(violation))
+    if (finding) this.findings.count(finding, seed)
+    this.chooser.learn(traits, newSituations, finding?.count ?? 0)
   }
 
   private async playAgain(finding: CampaignFinding, seed: number): Promise<void> {
@@ -138,9 +150,15 @@ export class Campaign {
     if (run === undefined) return
     await this.findings.repeat(finding, () =>
       this.show(`${finding.id}: ${describeRun(run)}`, async () => {
-        const played = await hunter.replay(run, finding.plan.violates.anomaly)
+        const { anomaly, checker } = finding.plan.violates
+        const played = await hunter.replay(run, anomaly, checker)
         record.repeats++
-        return played === 'invalid' ? undefined : played !== 'valid'
+        if (typeof played === 'string') return played === 'valid' ? false : undefined
+        if (played.proof.anomaly.type === anomaly) return true
+        const cause = await this.classify(played)
+        this.findings.confirm(cause, `the minimized run of ${finding.id} shows it`)
+        // Another violation may have hidden this one.
+        return cause === finding || undefined
       }),
     )
   }
@@ -170,7 +188,12 @@ export class Campaign {
       return this.findings.add(kept, Object.keys(target.options))
     }
     const find = () => this.findings.findCause(violation)
-    return find() ?? this.inTurn(async () => find() ?? minimize())
+    this.waiting++
+    try {
+      return find() ?? (await this.inTurn(async () => find() ?? minimize()))
+    } finally {
+      this.waiting--
+    }
   }
 
   private show<T>(says: string, work: () => Promise<T>): Promise<T> {

@@ -37,15 +37,23 @@ const measure = async (): Promise<CampaignFinding[]> => {
 test('the same anomaly with the same kinds of faults is one finding', () => {
   const findings = open()
   const first = findings.add(showing('stale-read', 'partition'), [])
-  expect(findings.findCause(showing('stale-read', 'loss', 'kill'))).toBe(first)
+  expect(findings.findCause(showing('stale-read', 'kill', 'disk-slow'))).toBe(first)
   expect(findings.findCause(showing('lost', 'partition'))).toBeUndefined()
   expect(findings.findCause(showing('stale-read', 'clock-jump'))).toBeUndefined()
   expect(findings.add(showing('stale-read', 'clock-jump'), []).id).toBe('F2')
 })
 
+test('a finding that repetitions never showed is gone, but is not called fixed', async () => {
+  const earlier = open()
+  earlier.add(showing('lost', 'kill'), [])
+  const findings = open(earlier.all)
+  await repeatAll(findings, () => false)
+  expect(findings.all).toMatchObject([{ state: 'gone', says: expect.not.stringContaining('%') }])
+})
+
 test('a run that needs fewer kinds of faults takes the place of the earlier one', () => {
   const findings = open()
-  findings.add(showing('lost', 'partition', 'kill'), [])
+  findings.add(showing('lost', 'clock-jump', 'kill'), [])
   findings.add(showing('lost', 'kill'), [])
   expect(findings.all).toMatchObject([{ id: 'F1', faults: ['kill'] }])
 })
@@ -68,7 +76,6 @@ test('one violation ends the test, and runs without a verdict close nothing', as
   const broken = open(await measure())
   await repeatAll(broken, () => undefined)
   expect([...seen.all, ...broken.all].map(({ state }) => state)).toEqual(['open', 'open'])
-  expect(broken.isUndecided).toBe(true)
 })
 
 test('a finding stays open while one of its failing seeds may still show it', async () => {

@@ -16,8 +16,11 @@ import { countRunsNeeded, describeAbsence, ERROR_RATE } from './sequential-test.
 /** The rate of a finding is known well enough after so many repetitions have shown it. Others get at most so many runs for that. */
 const MEASURED = { violations: 10, runs: 500 }
 const KEPT_SEEDS = 5
-/** A minimized run is weak if it shows its anomaly in less than this share of so many runs. A session replaces it this often. */
-const WEAK = { share: 0.2, runs: 20, attempts: 2 }
+/** A finding that would need more runs for its test is closed without one, after so many. */
+const UNTESTED = { needed: 1000, runs: 30 }
+
+/** The anomaly that a checker reports when it has no better name. It may have the cause of any other anomaly of that checker. */
+const UNNAMED = 'nonlinearizable'
 
 /** What this session knows about a finding. */
 interface Test {
@@ -31,7 +34,6 @@ interface Test {
 }
 
 export class Findings {
-  private readonly replaced = new Map<CampaignFinding, number>()
   private readonly tests = new Map<CampaignFinding, Test>()
 
   /** @param all is updated in place */
@@ -50,62 +52,37 @@ export class Findings {
     return this.all.filter(({ state }) => state === 'open')
   }
 
-  /** Whether more runs could close a finding that this session has not seen. */
-  get isUndecided(): boolean {
-    return this.open.some((one) => !this.isSeen(one) && one.repeats.violations > 0)
-  }
-
   /** Whether a run of this session has shown the finding. */
   isSeen(finding: CampaignFinding): boolean {
     return this.tests.get(finding)!.isSeen
   }
 
-  /** The open finding that explains a violation before it is minimized. Undefined if there is none, or it needs a better run. */
-  findCause({ run, proof }: Violation): CampaignFinding | undefined {
-    const faults = listFaults(run)
-    const cause = this.open.find(
-      (one) => one.anomalies.includes(proof.anomaly.type) && this.covers(faults, one.faults),
+  /** The open finding that explains a violation before it is minimized, if there is one. */
+  findCause({ run, proof: { checker, anomaly } }: Violation): CampaignFinding | undefined {
+    return this.open.find(
+      (one) => showsSame(one, checker, [anomaly.type]) && this.covers(listFaults(run), one.faults),
     )
-    return cause && this.wantsBetterRun(cause) ? undefined : cause
-  }
-
-  /** A weak run would need thousands of repetitions to close its finding. */
-  private wantsBetterRun(finding: CampaignFinding): boolean {
-    const { violations, runs } = finding.repeats
-    const isWeak = runs >= WEAK.runs && violations < WEAK.share * runs
-    return isWeak && (this.replaced.get(finding) ?? 0) < WEAK.attempts
   }
 
   /** Adds a minimized violation: as a new finding, or to the one with its cause. */
-  add(kept: KeptRun, givenOptions: readonly string[]): CampaignFinding {
-    const { run, verdict, plan } = kept
+  add({ run, verdict, plan }: KeptRun, givenOptions: readonly string[]): CampaignFinding {
     const anomalies = [...new Set(verdict.anomalies.map(({ type }) => type))]
     const faults = listFaults(run)
     const same = [...this.open, ...this.all].find(
       (one) =>
-        one.anomalies.some((type) => anomalies.includes(type)) &&
+        showsSame(one, plan.violates.checker, anomalies) &&
         (this.covers(faults, one.faults) || this.covers(one.faults, faults)),
     )
-    const minimized = { anomalies, faults, plan, run: run.id, givenOptions: [...givenOptions] }
-    const fresh = { ...minimized, repeats: { violations: 0, runs: 0 }, says: 'not repeated yet' }
-    if (same?.state === 'open' && this.covers(faults, same.faults) && !this.wantsBetterRun(same))
-      return same
-    if (same) this.replaced.set(same, (this.replaced.get(same) ?? 0) + 1)
-    const isFixed = same?.state === 'fixed'
-    const finding = same
-      ? Object.assign(same, fresh, { state: 'open' })
-      : {
-          ...fresh,
-          id: `F${this.all.length + 1}`,
-          state: 'open' as const,
-          count: 0,
-          seeds: [],
-          history: [],
-        }
+    if (same?.state === 'open' && this.covers(faults, same.faults)) return same
+    const event = same === undefined ? 'found' : same.state === 'open' ? 'simplified' : 'reopened'
+    const finding = Object.assign(
+      same ?? { id: `F${this.all.length + 1}`, count: 0, seeds: [], history: [] },
+      { anomalies, faults, plan, run: run.id, givenOptions: [...givenOptions] },
+      { state: 'open' as const, repeats: { violations: 0, runs: 0 }, says: 'not repeated yet' },
+    )
     if (same === undefined) this.all.push(finding)
     this.tests.set(finding, { isSeen: true, misses: 0, open: 0, repeats: 0 })
-    if (same === undefined || isFixed)
-      this.note(finding, isFixed ? 'reopened' : 'found', plan.violates.summary)
+    this.note(finding, event, `${anomalies.join(', ')} with ${faults.join(', ') || 'no fault'}`)
     return finding
   }
 
@@ -122,7 +99,7 @@ export class Findings {
     if (test.isSeen) return
     test.isSeen = true
     finding.says = how
-    this.note(finding, finding.state === 'fixed' ? 'reopened' : 'seen', how)
+    this.note(finding, finding.state === 'open' ? 'seen' : 'reopened', how)
     finding.state = 'open'
   }
 
@@ -130,10 +107,10 @@ export class Findings {
   chooseRepeat(except: ReadonlySet<CampaignFinding>): CampaignFinding | undefined {
     const isNeeded = (finding: CampaignFinding): boolean => {
       const { isSeen, misses, open, repeats } = this.tests.get(finding)!
-      const needed = countRunsNeeded(finding.repeats)
+      const { needed } = planTest(finding)
       if (except.has(finding)) return false
       // Runs without a verdict must not go on for ever.
-      if (!isSeen && Number.isFinite(needed)) return misses + open < needed && repeats < 3 * needed
+      if (!isSeen) return misses + open < needed && repeats < 3 * needed
       const { violations } = finding.repeats
       return violations + open < MEASURED.violations && repeats < MEASURED.runs
     }
@@ -161,7 +138,7 @@ export class Findings {
     repeats.violations += Number(isShown)
     repeats.runs += 1 + test.misses
     test.misses = 0
-    finding.says = `its minimized run shows it in ${repeats.violations} of ${repeats.runs} runs`
+    finding.says = `the minimized run reproduces it ${repeats.violations} times out of ${repeats.runs}`
   }
 
   /** Keeps a finding open until these runs, such as its failing seeds, have ended. */
@@ -178,17 +155,20 @@ export class Findings {
   private closeIfFixed(finding: CampaignFinding): void {
     const { misses, open } = this.tests.get(finding)!
     const { repeats } = finding
-    const needed = countRunsNeeded(repeats)
-    if (finding.state === 'fixed' || misses === 0) return
-    if (!Number.isFinite(needed))
-      finding.says = `not seen in ${misses} runs, but no repetition has ever shown it, so that proves nothing`
-    else if (misses < needed || open > 0)
-      finding.says = `${describeAbsence(misses, repeats)}; ${needed} runs would close it`
-    else {
-      finding.state = 'fixed'
-      finding.says = `${describeAbsence(misses, repeats)}: fixed with ${100 * (1 - ERROR_RATE)} % confidence`
-      this.note(finding, 'fixed', finding.says)
+    const { needed, isTest } = planTest(finding)
+    if (finding.state !== 'open' || misses === 0) return
+    const absence = isTest
+      ? describeAbsence(misses, repeats)
+      : `not seen with its seeds or in ${misses} more runs`
+    if (misses < needed || open > 0) {
+      finding.says = `${absence}; ${needed} runs would close it`
+      return
     }
+    finding.state = isTest ? 'fixed' : 'gone'
+    finding.says = isTest
+      ? `${absence}: fixed with ${100 * (1 - ERROR_RATE)} % confidence`
+      : `${absence}; it was too rare to tell whether it is fixed`
+    this.note(finding, finding.state, finding.says)
   }
 
   private note(
@@ -200,9 +180,14 @@ export class Findings {
     this.printLine(`${finding.id} ${event}: ${says}`)
   }
 
-  /** Whether the first faults include all kinds of the others. A partition and packet loss are of one kind, for example. */
+  /** Whether the first faults include all kinds of the others. A partition and a crash are of one kind: both cause a failover. */
   private covers(faults: readonly string[], others: readonly string[]): boolean {
-    const kindOf = (fault: string): string => this.catalog.faults.get(fault)?.acts ?? 'node'
+    const kindOf = (fault: string): string => {
+      const { needs = [], acts } = this.catalog.faults.get(fault) ?? {}
+      const kinds = { volume: 'disk', files: 'disk', clock: 'clock', membership: 'membership' }
+      const found = Object.entries(kinds).find(([need]) => needs.some((one) => one === need))
+      return found?.[1] ?? (acts === 'disk' ? 'disk' : 'outage')
+    }
     return others.every((other) => faults.some((fault) => kindOf(fault) === kindOf(other)))
   }
 }
@@ -210,3 +195,20 @@ export class Findings {
 const listFaults = ({ schedule }: RunRecord): string[] => [
   ...new Set(schedule.episodes.map(({ fault }) => fault)),
 ]
+
+const showsSame = (
+  finding: CampaignFinding,
+  checker: string,
+  anomalies: readonly string[],
+): boolean =>
+  finding.anomalies.some((type) => anomalies.includes(type)) ||
+  (finding.plan.violates.checker === checker &&
+    [...finding.anomalies, ...anomalies].includes(UNNAMED))
+
+/** The runs without the anomaly that close a finding, and whether they are enough to call it fixed. */
+const planTest = ({ repeats }: CampaignFinding) => {
+  const needed = countRunsNeeded(repeats)
+  return needed <= UNTESTED.needed
+    ? { needed, isTest: true }
+    : { needed: UNTESTED.runs, isTest: false }
+}

@@ -1,6 +1,7 @@
 /** Starts, continues and describes the record of a campaign. */
 import { type CampaignRecord, readCampaign } from '../../results/campaign.ts'
 import { defined } from '../../results/defined.ts'
+import { counted } from '../../results/report/text.ts'
 import { wallTime } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import { clusterOf, type HuntTarget } from '../hunt/trial.ts'
@@ -63,10 +64,12 @@ export const openRecord = (
     throw new UsageError(
       `campaign ${name} was running within the last ${SILENCE_MS / 1000} s: wait, or ${advice}`,
     )
-  if (before.system !== configuration.system)
-    throw new UsageError(
-      `campaign ${name} tests ${before.system}, not ${configuration.system}: ${advice}`,
-    )
+  // A rate of the simulation says nothing about containers.
+  for (const key of ['system', 'cluster'])
+    if (before[key] !== configuration[key])
+      throw new UsageError(
+        `campaign ${name} has the ${key} ${before[key]}, not ${configuration[key]}: ${advice}`,
+      )
   const changes = Object.keys({ ...before, ...configuration })
     .filter((key) => before[key] !== configuration[key])
     .map((key) => `${key} ${before[key] ?? 'not set'} -> ${configuration[key] ?? 'not set'}`)
@@ -110,12 +113,18 @@ export const measureRate = ({ timeline }: CampaignRecord, sinceMs: number): numb
   return now.s > then.s ? Math.round((3600 * (now.runs - then.runs)) / (now.s - then.s)) : 0
 }
 
-export const describeProgress = (record: CampaignRecord): string => {
+/** @param before the counts when the session began */
+export const describeProgress = (
+  record: CampaignRecord,
+  before: Pick<CampaignRecord, 'outcomes' | 'repeats'>,
+): string => {
   const { outcomes, runsAnHour, situations, findings, repeats } = record
+  const since = (name: keyof typeof outcomes): number => outcomes[name] - before.outcomes[name]
   const open = findings.filter(({ state }) => state === 'open').length
   return (
-    `${countRuns(record)} runs (${runsAnHour} an hour): ${outcomes.valid} valid, ${outcomes.violation} violations, ` +
-    `${outcomes.unknown} unknown, ${outcomes.failed} failed; ${repeats} repetitions; ${situations.length} situations; ` +
-    `findings: ${open} open, ${findings.length - open} fixed`
+    `${counted(countRuns(record) - countRuns(before), 'new run')} (${runsAnHour} an hour): ${since('valid')} valid, ` +
+    `${counted(since('violation'), 'violation')}, ${since('unknown')} unknown, ${since('failed')} failed; ` +
+    `${counted(repeats - before.repeats, 'repetition')}; ${situations.length} situations; ` +
+    `findings: ${open} open, ${findings.length - open} closed`
   )
 }

@@ -97,5 +97,5 @@ const NEAR_S = 0.3
 /** The fault with the words of its plan, such as `primary` or `isolate`, and whether it outlasts usual timeouts. */
 const describeEpisode = ({ fault, plan, for: length }: PlannedEpisode): string => {
   const words = JSON.stringify(plan).match(/(?<=:")[a-z-]+(?=")/g) ?? []
-  return [length < NEAR_S ? 'short' : 'long', fault, ...words].join(' ')
+  return `${length < NEAR_S ? 'short' : 'long'} ${fault}${words.length === 0 ? '' : ` (${words.join(', ')})`}`
 }

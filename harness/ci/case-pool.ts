@@ -4,8 +4,8 @@ import { workerPool } from '../worker-pool.ts'
 import type { CaseJob } from './play.ts'
 import { type CaseAnswer, STOP } from './worker.ts'
 
-/** Runs a case to its end. */
-export type PlayCase = (job: CaseJob) => Promise<CaseAnswer>
+/** Runs a case to its end. `tookMs` leaves out the time that the case has waited in a queue. */
+export type PlayCase = (job: CaseJob) => Promise<CaseAnswer & { readonly tookMs?: number }>
 
 export class CasePool {
   private readonly pool: ReturnType<

@@ -19,7 +19,9 @@ import { worstExitCode } from './verdict.ts'
 /** The workers of a queue. */
 export interface RemoteCases {
   readonly play: PlayCase
+  /** Cases to send at the same time, and cases that workers play at the same time. */
   readonly widthFor: (cluster: Case['cluster']) => number
+  readonly slotsFor: (cluster: Case['cluster']) => number
   /** Interrupts the running cases, and takes the others back. */
   readonly stop: () => void
 }
@@ -55,9 +57,10 @@ export const playMatrix = async (options: Matrix): Promise<CiRecord> => {
   const widthFor =
     remote?.widthFor ??
     ((cluster: Case['cluster']) => config.jobs ?? (['sim', 'vm'].includes(cluster) ? cores : 1))
+  const slotsFor = remote?.slotsFor ?? widthFor
   const countJobs = () => ({
-    ...{ sim: widthFor('sim'), vm: widthFor('vm') },
-    ...{ docker: widthFor('docker'), own: widthFor('own') },
+    ...{ sim: slotsFor('sim'), vm: slotsFor('vm') },
+    ...{ docker: slotsFor('docker'), own: slotsFor('own') },
   })
   const ending = AbortSignal.any([signal, timeBudget.end])
   const players = new CasePool(ending, config.jobs ?? cores)

@@ -73,7 +73,11 @@ export const playCase = async (
 
 const playOnce = async (job: CaseJob, known: Catalog, signal: AbortSignal): Promise<PlayedCase> => {
   const own = await withOwnWorkloads(known, [job.request.workload ?? ''])
-  const resolved = await resolveSystem(job.given, { catalog: own, folder: process.cwd() })
+  const resolved = await resolveSystem(job.given, {
+    ...{ catalog: own, folder: process.cwd() },
+    // A worker of a queue has its own environment.
+    variables: job.request.variables ?? {},
+  })
   const { catalog } = resolved
   const run = planRun(await findRequest(job, catalog), catalog)
   const result = await runTest({

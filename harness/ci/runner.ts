@@ -71,7 +71,8 @@ const groupByCluster = (all: readonly Attempts[]): readonly (readonly Attempts[]
 /** One case with its retries and repetitions. */
 class Attempts {
   record: CaseRecord | undefined
-  private begun = 0
+  /** Of the run and its retries. */
+  private tookMs = 0
   private readonly retried: string[] = []
   /** The first run with a violation, and the result of the case at that time. */
   private violation: { readonly run: PlayedCase; readonly ended: EndedCase } | undefined
@@ -82,7 +83,6 @@ class Attempts {
   ) {}
 
   async run(): Promise<void> {
-    this.begun = monotonicMs()
     this.record = this.recordIfRefused() ?? (await this.runOnce())
     this.running.emit({ event: 'case-end', case: this.record })
   }
@@ -118,8 +118,8 @@ class Attempts {
     const answer = await this.runWithRetries()
     if (answer.kind === 'withdrawn')
       return this.recordIfRefused() ?? this.leftOut('not run:', 'was over')
-    timeBudget.recordDuration(one, monotonicMs() - this.begun)
-    const ended = { answer, tookMs: monotonicMs() - this.begun, retried: this.retried }
+    timeBudget.recordDuration(one, this.tookMs)
+    const ended = { answer, tookMs: this.tookMs, retried: this.retried }
     const record = recordCase(one, ended, folder)
     if (record.result === 'unknown' && timeBudget.end.aborted && !running.signal.aborted)
       return { ...this.leftOut('stopped:', 'was over'), tookMs: record.tookMs }
@@ -132,7 +132,9 @@ class Attempts {
   private async runWithRetries(): Promise<EndedCase['answer']> {
     const { one, running } = this
     for (;;) {
+      const begun = monotonicMs()
       const answer = await running.play(this.job(one.request))
+      this.tookMs += answer.tookMs ?? monotonicMs() - begun
       if (answer.kind !== 'played' || answer.verdict.outcome !== 'environment') return answer
       if (!this.mayRetry(running.config.retries)) return answer
       this.retried.push(answer.says)

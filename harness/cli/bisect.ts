@@ -1,5 +1,8 @@
 /** `schism bisect`: finds the first release, image or commit of the tested system that shows a finding. */
+import { existsSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { readStored } from '../../results/archive/stored.ts'
+import { listCampaignFolders, readCampaign } from '../../results/campaign.ts'
 import { type Bisection, bisect, type Step } from '../campaign/bisect.ts'
 import { type Build, listCommits, listVersions, withBuilds } from '../campaign/builds.ts'
 import { ERROR_RATE } from '../campaign/sequential-test.ts'
@@ -12,7 +15,8 @@ export const bisectCommand: Command = {
   describe: 'find the first release, image or git commit that shows a finding',
   positional: {
     finding: {
-      describe: 'folder of a finding, or a run with a violation: its ID, latest, or its folder',
+      describe:
+        'finding of a campaign (F1), folder of a finding, or a run with a violation: its ID, latest, or its folder',
     },
   },
   options: {
@@ -44,7 +48,8 @@ export const bisectCommand: Command = {
 }
 
 async function bisectFinding(args: Arguments, signal: AbortSignal): Promise<ExitCode> {
-  const text = args.text('finding')!
+  const store = resolve(args.text('store')!)
+  const text = findCampaignRun(args.text('finding')!, store)
   const opened = await openRecorded(text, args, signal)
   const builds = await listBuilds(args, opened)
   const mostRuns = args.whole('runs', 1, 100_000)!
@@ -53,6 +58,8 @@ async function bisectFinding(args: Arguments, signal: AbortSignal): Promise<Exit
   printLine(`looking for ${anomaly} in ${builds.length} builds`)
   const trial = {
     ...opened,
+    // In the user's store, these runs would change what `latest` means.
+    store: join(dirname(store), 'bisect'),
     anomaly,
     checker,
     build: args.text('build'),
@@ -75,6 +82,20 @@ async function bisectFinding(args: Arguments, signal: AbortSignal): Promise<Exit
   return result.outcome === 'found' && result.firstBad.length === 1
     ? exitCodes.valid
     : exitCodes.unknown
+}
+
+/** Turns `F1` or `NAME/F1`, a finding of a campaign, into the id of its run. Other texts stay as they are. */
+const findCampaignRun = (text: string, store: string): string => {
+  const [, name, id] = /^(?:([^/]+)\/)?(F\d+)$/.exec(text) ?? []
+  if (id === undefined || existsSync(text)) return text
+  const found = listCampaignFolders(store)
+    .flatMap((folder) => readCampaign(folder) ?? [])
+    .filter((campaign) => campaign.name === (name ?? campaign.name))
+    .flatMap(({ findings }) => findings.filter((finding) => finding.id === id))
+  if (found.length === 1) return found[0]!.run
+  throw new UsageError(
+    `${text}: ${found.length} campaigns have this finding; expected one, as CAMPAIGN/${id}`,
+  )
 }
 
 const readAnomaly = ({ folder, anomaly: wanted }: OpenedRun['recorded'], text: string) => {

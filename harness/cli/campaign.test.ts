@@ -32,9 +32,8 @@ test('a campaign counts one bug as one finding, and the next session closes it w
     return { exitCode, stderr, ...(document.campaign as CampaignRecord) }
   }
   const first = await play('--bug', 'RA4', '--runs', '12', '--shrink', '8s', '--jobs', '1')
-  const stale = first.findings.filter(({ anomalies }) => anomalies.includes('stale-read'))
-  expect([first.exitCode, stale.length]).toEqual([1, 1])
-  expect(stale[0]!.count).toBeGreaterThan(3)
+  expect([first.exitCode, first.findings.length]).toEqual([1, 1])
+  expect(first.findings[0]!.count).toBeGreaterThan(3)
   const second = await play('--runs', '2')
   expect(second.stderr).toBe(
     'schism: the configuration of campaign raft has changed (bug RA4 -> not set); it continues, and tests its open findings again',

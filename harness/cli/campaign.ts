@@ -4,15 +4,11 @@ import { join } from 'node:path'
 import chalk from 'chalk'
 import { type CampaignRecord, campaignsBeside } from '../../results/campaign.ts'
 import { findingFiles } from '../../results/finding.ts'
+import { counted } from '../../results/report/text.ts'
 import { attempt, files } from '../../results/store.ts'
 import { Campaign } from '../campaign/campaign.ts'
-import {
-  countRuns,
-  describeConfiguration,
-  describeProgress,
-  openRecord,
-} from '../campaign/record.ts'
-import { type ExitCode, exitCodes, UsageError } from '../errors.ts'
+import { countRuns, describeConfiguration, openRecord } from '../campaign/record.ts'
+import { EnvironmentError, type ExitCode, exitCodes, UsageError } from '../errors.ts'
 import { readInputs } from '../queue/inputs.ts'
 import { type Arguments, type Command, printJson, valueOption } from './command.ts'
 import { huntedSystem, huntOptions, type OpenedHunt, withHunter } from './hunt-options.ts'
@@ -45,49 +41,62 @@ async function runCampaign(args: Arguments, signal: AbortSignal): Promise<ExitCo
   if (asked !== undefined && !/^\w[\w.-]*$/.test(asked))
     throw new UsageError(`--campaign ${asked}: expected letters, digits, ., - and _`)
   const mostRuns = args.whole('runs', 0, 2 ** 28)
-  const limitMs = args.durationMs('budget')
-  return withHunter(args, { command: 'campaign', hasSeeds: true, signal }, async (opened) => {
-    const { found, target, store, coordinator } = opened
-    const name = asked ?? found.name
-    const folder = join(campaignsBeside(store), name)
-    const warn = (line: string): void => console.error(`schism: ${line}`)
-    const configuration = describeConfiguration(target, readInputs(opened.files))
-    const record = openRecord(folder, name, configuration, warn)
-    // `schism serve` needs the store, and a simulation writes to it only after a violation.
-    for (const path of [store, folder])
-      attempt(path, 'cannot be made', () => mkdirSync(path, { recursive: true }))
-    if (coordinator) record.queue = coordinator.shownAddress
-    const runsBefore = countRuns(record) + record.repeats
-    const budgetMs = limitMs ?? (mostRuns === undefined ? opened.usualBudgetMs : Infinity)
-    coordinator?.withdrawAfter(budgetMs)
-    const campaign = new Campaign({
-      ...{ ...opened, record, folder, budgetMs, warn, catalog: found.catalog },
-      mostRuns: mostRuns ?? Infinity,
-      listWorkers: () => coordinator?.listWorkers() ?? [],
-    })
-    await campaign.run()
-    if (args.flag('json')) printJson({ folder, campaign: record })
-    else printResults(record, opened, campaign.failure)
-    const { open } = campaign.findings
-    if (open.some((finding) => campaign.findings.isSeen(finding))) return exitCodes.violation
-    if (signal.aborted) return exitCodes.interrupted
-    if (campaign.failure !== undefined) return exitCodes.environment
-    const isUndecided =
-      campaign.findings.isUndecided || countRuns(record) + record.repeats === runsBefore
-    return isUndecided ? exitCodes.unknown : exitCodes.valid
-  })
+  const limitMs = args.durationMs('budget') ?? (mostRuns === undefined ? undefined : Infinity)
+  return withHunter(
+    args,
+    { command: 'campaign', limitMs, hasSeeds: true, signal },
+    async (opened) => {
+      const { found, target, store, coordinator } = opened
+      const name = asked ?? found.name
+      const folder = join(campaignsBeside(store), name)
+      const warn = (line: string): void => console.error(`schism: ${line}`)
+      const configuration = describeConfiguration(target, readInputs(opened.files))
+      const record = openRecord(folder, name, configuration, warn)
+      // `schism serve` needs the store, and a simulation writes to it only after a violation.
+      for (const path of [store, folder])
+        attempt(path, 'cannot be made', () => mkdirSync(path, { recursive: true }))
+      if (coordinator) record.queue = coordinator.shownAddress
+      const runsBefore = countRuns(record) + record.repeats
+      const campaign = new Campaign({
+        ...{
+          ...opened,
+          record,
+          folder,
+          warn,
+          hasWorkers: coordinator !== undefined,
+          catalog: found.catalog,
+        },
+        mostRuns: mostRuns ?? Infinity,
+        listWorkers: () => coordinator?.listWorkers() ?? [],
+      })
+      // What was found until then still counts.
+      await campaign.run().catch((error: unknown) => {
+        if (!(error instanceof EnvironmentError)) throw error
+        campaign.failure = `the campaign ended early: ${error.message}`
+      })
+      if (args.flag('json')) printJson({ folder, campaign: record })
+      else printResults(record, opened, campaign)
+      if (campaign.failure !== undefined) warn(campaign.failure)
+      const { open } = campaign.findings
+      if (open.some((finding) => campaign.findings.isSeen(finding))) return exitCodes.violation
+      if (signal.aborted) return exitCodes.interrupted
+      if (campaign.failure !== undefined) return exitCodes.environment
+      const isUndecided = open.length > 0 || countRuns(record) + record.repeats === runsBefore
+      return isUndecided ? exitCodes.unknown : exitCodes.valid
+    },
+  )
 }
 
 const printResults = (
   record: CampaignRecord,
   { store, found }: OpenedHunt,
-  failure?: string,
+  campaign: Campaign,
 ): void => {
   for (const { id, state, anomalies, faults, count, says, plan, run } of record.findings) {
-    const mark = state === 'open' ? chalk.red('OPEN ') : chalk.green('FIXED')
+    const mark = state === 'open' ? chalk.red('OPEN ') : chalk.green(state.toUpperCase().padEnd(5))
     const cause = `${anomalies.join(', ')} with ${faults.join(', ') || 'no fault'}`
-    console.log(`${mark}  ${id}  ${cause}, in ${count} ${count === 1 ? 'run' : 'runs'}: ${says}`)
-    if (state === 'fixed') continue
+    console.log(`${mark}  ${id}  ${cause}, found by ${counted(count, 'run')}: ${says}`)
+    if (state !== 'open') continue
     const folder = join(store, run)
     const cluster = record.configuration.cluster === 'sim' ? ' --cluster sim' : ''
     console.log(`  ${plan.violates.summary}\n  report: ${join(folder, files.report)}`)
@@ -95,6 +104,6 @@ const printResults = (
       `  repeat: npx schism test ${found.words.join(' ')}${cluster} --plan ${join(folder, findingFiles.plan)}`,
     )
   }
-  console.log(`campaign ${record.name}: ${describeProgress(record)}`)
-  if (failure !== undefined) console.log(chalk.yellow(failure))
+  console.log(campaign.describeSession())
+  console.log(`campaign ${record.name} has ${counted(countRuns(record), 'run')} in all`)
 }

@@ -19,7 +19,7 @@ import { listCaseFiles } from '../queue/inputs.ts'
 import { playCasesOn } from '../queue/remote.ts'
 import { Progress } from '../run/progress.ts'
 import { type Arguments, type Command, jsonOption, valueOption } from './command.ts'
-import { queueOption, withQueueOption } from './queue-option.ts'
+import { queueOption, readQueueAddress, withQueueOption } from './queue-option.ts'
 
 export const ciCommand: Command = {
   command: 'ci [config]',
@@ -76,7 +76,7 @@ async function runMatrix(args: Arguments, signal: AbortSignal): Promise<ExitCode
   const shard = part === undefined ? undefined : parseShard(part)
   const catalog = await loadCatalog()
   // With an address, the workers' engines count, and not this machine's.
-  const hasEngine = Boolean(args.text('queue')) || (await missing()) === undefined
+  const hasEngine = Boolean(readQueueAddress(args)) || (await missing()) === undefined
   const cases = await makeCases({
     ...{ source: path, config, catalog, hasEngine, resolvePath },
     warn: (line) => console.error(`schism: ${line}`),

@@ -3,8 +3,9 @@ import { resolve } from 'node:path'
 import type { Options } from 'yargs'
 import { defined } from '../../results/defined.ts'
 import { type RunSpec, usualValue } from '../../results/run-spec.ts'
+import { monotonicMs } from '../clock.ts'
 import { requireEngine } from '../cluster/docker/require-engine.ts'
-import { type ExitCode, exitCodes, UsageError } from '../errors.ts'
+import { EnvironmentError, type ExitCode, exitCodes, UsageError } from '../errors.ts'
 import { findContainerTarget } from '../hunt/containers.ts'
 import { type Hunter, type HunterSettings, openHunter } from '../hunt/hunter.ts'
 import { drawTrial, type HuntTarget } from '../hunt/trial.ts'
@@ -75,13 +76,15 @@ export interface OpenedHunt extends HunterSettings {
   readonly coordinator: Coordinator | undefined
   /** The user's files that the runs read. */
   readonly files: readonly string[]
-  /** The usual time limit for the search, and the limit for minimizing; ms. */
-  readonly usualBudgetMs: number
+  /** The time that is left for the search, and the limit for minimizing; ms. */
+  readonly budgetMs: number
   readonly shrinkMs: number
 }
 
 export interface HuntRequest extends Pick<HunterSettings, 'hasSeeds' | 'signal'> {
   readonly command: string
+  /** Time limit for the search, ms; absent: the usual one. */
+  readonly limitMs: number | undefined
   /** Time limit for each check, ms. */
   readonly checkMs?: number | undefined
 }
@@ -89,7 +92,7 @@ export interface HuntRequest extends Pick<HunterSettings, 'hasSeeds' | 'signal'>
 /** Gives a hunter for the command's options to `use`, and closes it afterwards. @throws UsageError before any run starts */
 export const withHunter = async (
   args: Arguments,
-  { command, checkMs = CHECK_MS, hasSeeds, signal }: HuntRequest,
+  { command, limitMs, checkMs = CHECK_MS, hasSeeds, signal }: HuntRequest,
   use: (opened: OpenedHunt) => Promise<ExitCode>,
 ): Promise<ExitCode> => {
   const found = await loadSystem(args)
@@ -105,7 +108,6 @@ export const withHunter = async (
     budget: { budgetMs: checkMs, memoryBytes: args.bytes('memory')! },
     findings: keep && resolve(keep),
     jobs: args.whole('jobs', 1, 256),
-    usualBudgetMs: defaults.budgetMs,
     shrinkMs: args.durationMs('shrink') ?? defaults.shrinkMs,
   }
   const system = { given: parseSystem(args), workload: given.workload, budget: shared.budget }
@@ -121,11 +123,13 @@ export const withHunter = async (
   })
   return withQueueOption(args, describeSession, async (coordinator) => {
     if (!coordinator && (cluster === 'docker' || cluster === 'vm')) await requireEngine()
-    // Which faults are possible depends on the machine that has the containers.
-    if (cluster === 'docker') await coordinator?.awaitWorker(cluster, signal)
+    const [begun, allMs] = [monotonicMs(), limitMs ?? defaults.budgetMs]
+    coordinator?.withdrawAfter(allMs)
+    const ofAll = cluster === 'docker' ? await coordinator?.awaitAbilities(signal) : undefined
     if (signal.aborted) return exitCodes.interrupted
-    const abilities = coordinator?.workersFor(cluster).map((worker) => worker.abilities)
-    const ofAll = abilities?.[0]?.filter((one) => abilities.every((own) => own.includes(one)))
+    if (ofAll?.length === 0)
+      throw new EnvironmentError('no worker that can run containers has joined within the budget')
+    const budgetMs = allMs - (monotonicMs() - begun)
     const target = await parseTarget(
       args,
       { timeLimitS: defaults.timeLimitS, ...given },
@@ -139,7 +143,7 @@ export const withHunter = async (
     signal.addEventListener('abort', () => coordinator?.stop('unwanted'))
     const remote = coordinator && playHuntOn(coordinator, cluster, target, shared.store, system)
     const hunter = await openHunter({ ...shared, target, remote })
-    return use({ ...shared, files, target, hunter, coordinator }).finally(hunter.close)
+    return use({ ...shared, files, budgetMs, target, hunter, coordinator }).finally(hunter.close)
   })
 }
 

@@ -47,35 +47,38 @@ async function huntForBugs(args: Arguments, signal: AbortSignal): Promise<ExitCo
   const hasSeeds = seeds.to < MOST_SEEDS
   const checkMs = args.durationMs('budget')
   const { expect } = parseParameters(args, ['expect'])
-  return withHunter(args, { command: 'hunt', checkMs, hasSeeds, signal }, async (opened) => {
-    const { hunter, target, coordinator, printLine } = opened
-    const junit = args.text('junit')
-    const file = junit === undefined ? undefined : new JUnitFile(junit)
-    const budgetMs = checkMs ?? (hasSeeds ? Number.POSITIVE_INFINITY : opened.usualBudgetMs)
-    coordinator?.withdrawAfter(budgetMs)
-    let printedAt = monotonicMs()
-    const hunted = await hunt({
-      ...{ hunter, seeds, budgetMs, signal },
-      until: args.flag('all') ? 'end' : 'violation',
-      progress: (now) => {
-        if (monotonicMs() - printedAt < 5000) return
-        printedAt = monotonicMs()
-        printLine(describeCounts(now))
-      },
-    })
-    coordinator?.withdrawAfter(opened.shrinkMs)
-    const { violation } = hunted
-    const kept = violation && (await hunter.minimize(hunted, violation, opened.shrinkMs))
-    const { code, message } = settleHunt(hunted, kept, { seeds, expect, signal })
-    file?.write([recordHunt(hunted, kept, { target, expect, code })], code)
-    if (args.flag('json')) console.log(JSON.stringify(toJsonDocument(hunted, kept), null, 2))
-    else {
-      if (kept !== undefined) console.log(`${kept.reportText.text}\n`)
-      printResults(hunted, kept)
-      if (message !== undefined) console.log(message)
-    }
-    return code
-  })
+  const limitMs = checkMs ?? (hasSeeds ? Number.POSITIVE_INFINITY : undefined)
+  return withHunter(
+    args,
+    { command: 'hunt', limitMs, checkMs, hasSeeds, signal },
+    async (opened) => {
+      const { hunter, target, coordinator, budgetMs, printLine } = opened
+      const junit = args.text('junit')
+      const file = junit === undefined ? undefined : new JUnitFile(junit)
+      let printedAt = monotonicMs()
+      const hunted = await hunt({
+        ...{ hunter, seeds, budgetMs, signal },
+        until: args.flag('all') ? 'end' : 'violation',
+        progress: (now) => {
+          if (monotonicMs() - printedAt < 5000) return
+          printedAt = monotonicMs()
+          printLine(describeCounts(now))
+        },
+      })
+      coordinator?.withdrawAfter(opened.shrinkMs)
+      const { violation } = hunted
+      const kept = violation && (await hunter.minimize(hunted, violation, opened.shrinkMs))
+      const { code, message } = settleHunt(hunted, kept, { seeds, expect, signal })
+      file?.write([recordHunt(hunted, kept, { target, expect, code })], code)
+      if (args.flag('json')) console.log(JSON.stringify(toJsonDocument(hunted, kept), null, 2))
+      else {
+        if (kept !== undefined) console.log(`${kept.reportText.text}\n`)
+        printResults(hunted, kept)
+        if (message !== undefined) console.log(message)
+      }
+      return code
+    },
+  )
 }
 
 /** Prints the size of the minimized run, if any, and the coverage of the hunt. */

@@ -13,6 +13,7 @@ import {
   storeOption,
   valueOption,
 } from './command.ts'
+import { readQueueAddress } from './queue-option.ts'
 
 export const serveCommand: Command = {
   command: 'serve',
@@ -26,7 +27,10 @@ export const serveCommand: Command = {
       type: 'boolean',
       describe: 'allow the page to check runs again; otherwise it is read-only',
     },
-    queue: valueOption("also show BullMQ's dashboard of this queue: redis://HOST:PORT"),
+    queue: {
+      type: 'string',
+      describe: "also serve BullMQ's dashboard of this Redis; without an address: $SCHISM_QUEUE",
+    },
     store: storeOption,
     ...budgetOptions,
     json: { ...jsonOption, describe: 'print one JSON document when the server is ready' },
@@ -44,8 +48,9 @@ async function serveRuns(args: Arguments, signal: AbortSignal): Promise<ExitCode
   const host = args.text('host')!
   const changes = args.flag('allow-changes') ? 'allowed' : 'refused'
   const port = args.whole('port', 0, 65_535)!
-  const queue = args.text('queue')
-  const board = queue && (await (await import('../serve/dashboard.ts')).openDashboard(queue))
+  const queue = readQueueAddress(args)
+  const board =
+    queue !== undefined && (await (await import('../serve/dashboard.ts')).openDashboard(queue))
   const served = await serve({
     ...(board && { dashboard: board.answer }),
     ...{ store, host, port, changes },

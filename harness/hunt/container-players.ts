@@ -18,7 +18,7 @@ import { Guide, listSituations } from './guide.ts'
 import type { RunPlace } from './run-place.ts'
 import { describeRun, summarizeTrial } from './summary.ts'
 import { drawTrial, type HuntTarget, type Trial } from './trial.ts'
-import { type Violation, violationOf } from './violation.ts'
+import { judgeReplay, type ReplayedTrial, type Violation, violationOf } from './violation.ts'
 import type { PlayedTrial } from './worker.ts'
 
 export interface ContainerPlayersOptions {
@@ -39,6 +39,8 @@ export interface ContainerPlayersOptions {
 const MOST_FAILURES = 3
 
 export class ContainerPlayers {
+  /** How often `findViolation` has played a run. */
+  played = 0
   private readonly guide: Guide
   /** The stored runs that have a violation, by id. */
   private readonly results = new Map<string, RunResult>()
@@ -77,13 +79,15 @@ export class ContainerPlayers {
   }
 
   /** Plays a run once and looks for an anomaly of this type. */
-  async findViolation(run: RunRecord, anomaly: string): Promise<Violation | 'valid' | 'invalid'> {
-    this.candidates.push(run.id)
+  async findViolation(run: RunRecord, anomaly: string, checker?: string): Promise<ReplayedTrial> {
+    this.played++
     const trial = await this.play(run).catch((error: unknown) => {
       if (error instanceof LostRun || error instanceof WithdrawnRun) return undefined
       throw error
     })
     if (trial === undefined) return 'invalid'
+    // The repetitions of a campaign are no candidates.
+    if (checker === undefined) this.candidates.push(trial.run.id)
     const violation = violationOf(trial, anomaly)
     const problem = trial.outcome === 'failed' ? trial.simulated.problems[0] : undefined
     this.options.printLine(
@@ -92,12 +96,7 @@ export class ContainerPlayers {
     // A machine that did not get to the end of this run says nothing about it, and will not do better with the next.
     if (problem && run.cluster === 'vm' && !('processor seconds' in trial.run.environment))
       throw new EnvironmentError(problem)
-    return violation ?? (problem ? 'invalid' : 'valid')
-  }
-
-  /** How often `findViolation` has played a run. */
-  get played(): number {
-    return this.candidates.length
+    return judgeReplay(trial, anomaly, checker)
   }
 
   /** Makes a run known that was played earlier. */
@@ -108,7 +107,7 @@ export class ContainerPlayers {
   /** Removes the runs of `findViolation` from the store, and makes this one the latest. */
   removeCandidatesExcept({ run }: Violation): void {
     const { store } = this.options
-    for (const id of this.candidates)
+    for (const id of this.candidates.splice(0))
       if (id !== run.id) rmSync(runFolder(store, id), { recursive: true, force: true })
     if (existsSync(runFolder(store, run.id))) pointLatest(store, run.id)
   }
@@ -129,7 +128,7 @@ export class ContainerPlayers {
     // What was found before an interrupt is known; an interrupted run is not.
     signal.throwIfAborted()
     const trial = await readTrial(result)
-    if (trial.outcome === 'violation') this.results.set(planned.id, result)
+    if (trial.outcome === 'violation') this.results.set(result.run.id, result)
     return trial
   }
 }

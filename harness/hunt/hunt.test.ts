@@ -6,7 +6,7 @@ import type { System } from '../plugin/system.ts'
 import { shrink } from './shrink.ts'
 import { summarizeTrial } from './summary.ts'
 import { drawTrial, type HuntTarget, playTrial } from './trial.ts'
-import { violationOf } from './violation.ts'
+import { judgeReplay, violationOf } from './violation.ts'
 
 const catalog = await loadCatalog()
 const raft: HuntTarget = {
@@ -117,4 +117,11 @@ describe('shrinking', () => {
     const again = await playTrial(smallest.run, catalog)
     expect(again.proof?.anomaly).toEqual(smallest.proof.anomaly)
   })
+})
+
+test('a repetition in which nothing is answered says nothing about a finding', async () => {
+  const trial = await playTrial(drawTrial(raft, 1, catalog), catalog)
+  const silent = { linearizable: { valid: 'unknown', reason: 'vacuous' } } as const
+  expect(judgeReplay(trial, 'stale-read', 'linearizable')).toBe('valid')
+  expect(judgeReplay({ ...trial, verdicts: silent }, 'stale-read', 'linearizable')).toBe('invalid')
 })

@@ -17,16 +17,16 @@ import { shrink } from './shrink.ts'
 import { describeSize, measureRun } from './size.ts'
 import { summarizeLostRun } from './summary.ts'
 import { drawSmallerTrials, drawTrial, type HuntTarget } from './trial.ts'
-import type { Violation } from './violation.ts'
-import type { PlayedTrial, ReplayedTrial } from './worker.ts'
+import type { ReplayedTrial, Violation } from './violation.ts'
+import type { PlayedTrial } from './worker.ts'
 
 export interface Hunter {
   /** Runs at the same time. Changes when workers come and go. */
   width(): number
   /** @throws Error on a bug; EnvironmentError if several runs in a row have failed; WithdrawnRun */
   playSeed(seed: number): Promise<PlayedTrial>
-  /** Plays a run once and looks for an anomaly of this type. */
-  replay(run: RunRecord, anomaly: string): Promise<ReplayedTrial>
+  /** Plays a run once and looks for an anomaly of this type (`judgeReplay`). */
+  replay(run: RunRecord, anomaly: string, checker: string): Promise<ReplayedTrial>
   /** Minimizes a violation for at most so many ms, and stores the smallest run with its report. */
   minimize(hunted: MinimizedViolation['hunted'], first: Violation, ms: number): Promise<KeptRun>
   close(): Promise<void>
@@ -79,7 +79,7 @@ const huntInSimulation = (settings: HunterSettings): Hunter => {
       chooser?.learn(played.summary, played.newSituations)
       return played
     },
-    replay: (run, anomaly) => players.replay(run, anomaly),
+    replay: (...asked) => players.replay(...asked),
     minimize: async (hunted, first, limitMs) => {
       const begun = monotonicMs()
       const minimized = await minimize(first, limitMs, players, settings)
@@ -113,7 +113,7 @@ const minimize = async (
         `seed ${violation.run.seed} violates the model (${describeSize(measureRun(violation))}); minimizing`,
       ),
   })
-  printLine(describeSize(measureRun(minimized.smallest)))
+  printLine(`minimized to ${describeSize(measureRun(minimized.smallest))}`)
   return minimized
 }
 
@@ -131,7 +131,7 @@ const huntForReal = async (settings: HunterSettings): Promise<Hunter> => {
   return {
     width: place.width,
     playSeed: (seed) => players.playSeed(seed),
-    replay: (run, anomaly) => players.findViolation(run, anomaly),
+    replay: (...asked) => players.findViolation(...asked),
     minimize: (hunted, first, shrinkMs) => {
       printLine(`seed ${first.run.seed} violates the model; minimizing`)
       const reduce = isMachine ? minimizeExactly : minimizeInContainers

@@ -6,8 +6,8 @@ import { LostRun } from '../errors.ts'
 import { workerPool } from '../worker-pool.ts'
 import type { Focus } from './focus.ts'
 import type { HuntTarget } from './trial.ts'
-import type { Violation } from './violation.ts'
-import type { PlayedTrial, ReplayedTrial, TrialTask } from './worker.ts'
+import type { ReplayedTrial, Violation } from './violation.ts'
+import type { PlayedTrial, TrialTask } from './worker.ts'
 
 /** A simulation that takes longer is in an endless loop of the tested program, ms. */
 const TRIAL_MS = 180_000
@@ -30,12 +30,14 @@ export class Players {
     return this.play({ seed, focus }) as Promise<PlayedTrial>
   }
 
-  /** Plays a run once and looks for an anomaly of this type. */
-  replay(run: RunRecord, anomaly: string): Promise<ReplayedTrial> {
-    return (this.play({ run, anomaly }) as Promise<ReplayedTrial>).catch((error: unknown) => {
-      if (error instanceof LostRun) return 'invalid'
-      throw error
-    })
+  /** Plays a run once and looks for an anomaly of this type (`judgeReplay`). */
+  replay(run: RunRecord, anomaly: string, checker?: string): Promise<ReplayedTrial> {
+    return (this.play({ run, anomaly, checker }) as Promise<ReplayedTrial>).catch(
+      (error: unknown) => {
+        if (error instanceof LostRun) return 'invalid'
+        throw error
+      },
+    )
   }
 
   private async play(task: TrialTask): Promise<PlayedTrial | ReplayedTrial> {

@@ -27,6 +27,19 @@ export const violationOf = (trial: Trial, anomaly?: string): Violation | undefin
   return { run, proof, calls: recordedCalls(trial), executed: simulated.executed }
 }
 
+/** `invalid`: the run has no verdict on the anomaly. */
+export type ReplayedTrial = Violation | 'valid' | 'invalid'
+
+/**
+ * What a run says about an anomaly that an earlier one has shown.
+ * @param checker the one that found it. With it, another violation is returned too, and the run is valid only if it says so
+ */
+export const judgeReplay = (trial: Trial, anomaly: string, checker?: string): ReplayedTrial => {
+  const found = violationOf(trial, anomaly) ?? (checker ? violationOf(trial) : undefined)
+  const isJudged = checker === undefined || trial.verdicts[checker]?.valid === true
+  return found ?? (isJudged && trial.outcome !== 'failed' ? 'valid' : 'invalid')
+}
+
 const recordedCalls = ({ run, simulated: { history } }: Trial): readonly RecordedCall[] => {
   const phases = readObservations(history).filter((one) => one.kind === 'phase')
   const begun = phases.find(({ phase }) => phase === 'main')?.time ?? 0

@@ -6,12 +6,12 @@ import { messageOf } from '../errors.ts'
 import type { Focus } from './focus.ts'
 import { summarizeTrial, type TrialSummary } from './summary.ts'
 import { drawTrial, type HuntTarget, playTrial } from './trial.ts'
-import { type Violation, violationOf } from './violation.ts'
+import { judgeReplay, type ReplayedTrial, type Violation, violationOf } from './violation.ts'
 
 /** A trial of a hunt, or a candidate for a smaller run that shows an anomaly of this type. */
 export type TrialTask =
   | { readonly seed: number; readonly focus: Focus | undefined }
-  | { readonly run: RunRecord; readonly anomaly: string }
+  | { readonly run: RunRecord; readonly anomaly: string; readonly checker?: string | undefined }
 
 export interface PlayedTrial {
   readonly summary: TrialSummary
@@ -19,9 +19,6 @@ export interface PlayedTrial {
   readonly newSituations: readonly string[]
   readonly violation: Violation | undefined
 }
-
-/** `invalid`: the run has no verdict on the anomaly. */
-export type ReplayedTrial = Violation | 'valid' | 'invalid'
 
 /** Limit for the checkers of a candidate, ms. One that takes longer is no simplification. */
 const CANDIDATE_MS = 3000
@@ -32,10 +29,8 @@ const met = new Set<string>()
 
 export default async (task: TrialTask): Promise<PlayedTrial | ReplayedTrial> => {
   const catalog = await loading
-  if ('run' in task) {
-    const trial = await playTrial(task.run, catalog, CANDIDATE_MS)
-    return violationOf(trial, task.anomaly) ?? (trial.outcome === 'failed' ? 'invalid' : 'valid')
-  }
+  if ('run' in task)
+    return judgeReplay(await playTrial(task.run, catalog, CANDIDATE_MS), task.anomaly, task.checker)
   try {
     const run = drawTrial({ ...target, ...task.focus }, task.seed, catalog)
     const trial = await playTrial(run, catalog)

@@ -12,7 +12,7 @@ import { monotonicMs } from '../clock.ts'
 import { EnvironmentError, LostRun, UsageError, WithdrawnRun } from '../errors.ts'
 import { succeeds } from '../promises.ts'
 import type { Inputs } from './inputs.ts'
-import { unpackOutcome, writeFiles } from './outcomes.ts'
+import { listProblems, unpackOutcome, writeFiles } from './outcomes.ts'
 import {
   type ClusterName,
   clusterWords,
@@ -22,17 +22,20 @@ import {
   type Outcome,
   outcomeKey,
   type Presence,
+  type Report,
   type Session,
 } from './protocol.ts'
 import {
   giveTime,
   hidePassword,
   openQueue,
+  registerQueues,
   removeQueues,
   sessionsIn,
   waitingConnection,
   workersIn,
 } from './redis.ts'
+import { type Failure, WorkerFailures } from './worker-failures.ts'
 
 export interface CoordinatorOptions {
   readonly address: string
@@ -54,12 +57,18 @@ export interface JobRequest extends JobData {
 
 interface OpenJob extends JobRequest {
   readonly id: string
-  readonly settle: (outcome: Outcome | 'withdrawn') => void
+  readonly settle: (report: Ended) => void
+  /** Checks in a row at which neither Redis nor a worker had it. */
+  missing: number
 }
+
+/** Without a worker if Redis has given the job up. */
+type Ended = (Outcome & Partial<Report>) | 'withdrawn'
 
 const TICK_MS = 250
 /** Every so many ticks, all open jobs are compared with Redis. */
 const TICKS_A_CHECK = 8
+const TICKS_A_SWEEP = 240
 /** After this time without a worker, the user is told how to start one; ms. */
 const PATIENCE_MS = 3000
 /** Finished jobs that the dashboard still shows. */
@@ -67,7 +76,13 @@ const KEPT_JOBS = 100
 /** Time for workers to interrupt their runs and send the results, ms. */
 const STOP_MS = 100_000
 
-const errors = { lost: LostRun, usage: UsageError, environment: EnvironmentError, bug: Error }
+const errors = {
+  late: LostRun,
+  lost: LostRun,
+  usage: UsageError,
+  environment: EnvironmentError,
+  bug: Error,
+}
 
 export class Coordinator {
   private workers: readonly Presence[] = []
@@ -76,6 +91,7 @@ export class Coordinator {
   private readonly queues = new Map<ClusterName, ReturnType<typeof openQueue>>()
   private readonly listeners: { close(): Promise<void> }[] = []
   private readonly open = new Map<string, OpenJob>()
+  private readonly failures = new WorkerFailures()
   private jobs = 0
   private withdrawAtMs = Number.POSITIVE_INFINITY
   /** Subject → the last message about it. */
@@ -117,36 +133,64 @@ export class Coordinator {
     )
   }
 
+  /** Runs at the same time; 1 without a worker. */
+  slotsFor(cluster: ClusterName): number {
+    return this.workersFor(cluster).reduce((sum, one) => sum + one.capacity[cluster]!, 0) || 1
+  }
+
   /** How many jobs keep all workers busy. Simulations are so short that the next one must be waiting already. */
   widthFor(cluster: ClusterName): number {
-    const slots = this.workersFor(cluster).reduce((sum, one) => sum + one.capacity[cluster]!, 0)
-    return Math.max(1, cluster === 'sim' ? 2 * slots : slots)
+    return (cluster === 'sim' ? 2 : 1) * this.slotsFor(cluster)
   }
 
   /** Waits for a worker that takes runs of this kind, or until the signal aborts. */
   async awaitWorker(cluster: ClusterName, signal: AbortSignal): Promise<void> {
-    while (this.workersFor(cluster).length === 0 && !signal.aborted) {
+    while (this.workersFor(cluster).length === 0 && !signal.aborted && !this.isWithdrawing) {
       this.reportWaiting([cluster])
       await delay(TICK_MS / 5)
     }
+  }
+
+  /** Waits for a worker with containers. @returns what faults can use on all such workers; empty if none has come in time */
+  async awaitAbilities(signal: AbortSignal): Promise<readonly string[]> {
+    await this.awaitWorker('docker', signal)
+    const all = this.workersFor('docker').map(({ abilities }) => abilities)
+    return all[0]?.filter((ability) => all.every((own) => own.includes(ability))) ?? []
   }
 
   /**
    * Plays a run on some worker, and writes its files into the store. Waits as long as there is no worker.
    * @throws WithdrawnRun; LostRun if it never ended or killed its workers; what the run threw
    */
-  async play<Answer>(request: JobRequest): Promise<Answer> {
-    if (this.isWithdrawing) throw new WithdrawnRun()
-    const id = `run-${++this.jobs}`
-    const outcome = await new Promise<Outcome | 'withdrawn'>((settle) => {
-      const job = { ...request, id, settle }
-      this.open.set(id, job)
+  async play<Answer>(request: JobRequest): Promise<{ answer: Answer; tookMs: number }> {
+    const failures: Failure[] = []
+    for (;;) {
+      const ended = this.isWithdrawing ? 'withdrawn' : await this.send(request)
+      // A simulation that is asked to stop may have to be killed.
+      if (ended === 'withdrawn' || (ended.kind === 'lost' && this.state !== 'running'))
+        throw new WithdrawnRun()
+      const { worker, tookMs = 0 } = ended
+      const name = this.workers.find(({ id }) => id === worker)?.name
+      const [reason] = listProblems(ended)
+      if (worker && reason === undefined) this.failures.noteSuccess(worker)
+      if (worker && reason !== undefined && ended.kind !== 'late' && !this.isWithdrawing) {
+        failures.push({ worker, reason, isCrash: ended.kind === 'lost' })
+        const workers = this.workersFor(request.cluster).map(({ id }) => id)
+        if (this.failures.shouldRetry(failures, workers)) continue
+      }
+      if (ended.kind !== 'done')
+        throw new errors[ended.kind](`${name ? `worker ${name}: ` : ''}${ended.message}`)
+      writeFiles(ended.files, request.store)
+      return { answer: ended.answer as Answer, tookMs }
+    }
+  }
+
+  private send(request: JobRequest): Promise<Ended> {
+    return new Promise((settle) => {
+      const job = { ...request, id: `run-${++this.jobs}`, settle, missing: 0 }
+      this.open.set(job.id, job)
       void succeeds(this.add(job))
     })
-    if (outcome === 'withdrawn') throw new WithdrawnRun()
-    if (outcome.kind !== 'done') throw new errors[outcome.kind](outcome.message)
-    writeFiles(outcome.files, request.store)
-    return outcome.answer as Answer
   }
 
   /** After this time, takes back the jobs that no worker has begun, and refuses new ones. Replaces an earlier limit. */
@@ -185,7 +229,7 @@ export class Coordinator {
     )
   }
 
-  private settle(id: string, outcome: Outcome | 'withdrawn'): void {
+  private settle(id: string, outcome: Ended): void {
     this.open.get(id)?.settle(outcome)
     this.open.delete(id)
   }
@@ -212,6 +256,10 @@ export class Coordinator {
     const state = await queue.getJobState(job.id)
     await this.collect(job.id)
     if (!this.open.has(job.id)) return
+    const isTaken = this.workers.some(({ jobs }) => jobs.includes(outcomeKey(this.id, job.id)))
+    job.missing = !isTaken && (state === 'completed' || state === 'unknown') ? job.missing + 1 : 0
+    // A worker that has lost its job in a restart of Redis still sends the result.
+    if (isTaken) return
     if (state === 'failed') {
       const reason = (await queue.getJob(job.id))?.failedReason ?? ''
       const message = /stalled/.test(reason) ? 'every worker that took the run died' : reason
@@ -219,7 +267,7 @@ export class Coordinator {
     } else if (this.isWithdrawing) {
       // Redis does not remove a job whose worker lives.
       if ((await queue.remove(job.id)) === 1) this.settle(job.id, 'withdrawn')
-    } else if (state === 'completed' || state === 'unknown') {
+    } else if (job.missing > 1) {
       await queue.remove(job.id)
       await this.add(job)
     }
@@ -227,14 +275,17 @@ export class Coordinator {
 
   private announce(): Promise<void> {
     const { redis, title, inputs, clusters } = this.options
-    return sessionsIn(redis).publish({ ...inputs, id: this.id, title, clusters, state: this.state })
+    const { id, state } = this
+    const excluded = Object.fromEntries(this.failures.excluded)
+    return sessionsIn(redis).publish({ ...inputs, id, title, clusters, state, excluded })
   }
 
   private async keepTicking(): Promise<void> {
-    const { redis, warn } = this.options
+    const { redis, warn, clusters } = this.options
     const { signal } = this.ending
     const tick = async (nth: number): Promise<void> => {
       await this.announce()
+      if (nth % TICKS_A_SWEEP === 1) await registerQueues(redis, { id: this.id, clusters })
       this.noteWorkers(await workersIn(redis).list())
       if (this.isWithdrawing || nth % TICKS_A_CHECK === 0)
         await Promise.all([...this.open.values()].map((job) => this.check(job)))

@@ -1,6 +1,6 @@
 /** Makes sure that a worker plays the same runs as its coordinator would: the same schism, and the same files of the user. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { execaSync } from 'execa'
 import type { Case } from '../ci/case.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
@@ -21,22 +21,28 @@ const CODE = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems
 
 let build: string | undefined
 
-/** All clones have the same version number, whatever their code is. Reads all of it, once; takes about 50 ms. */
-export const identifyBuild = (): string => {
+/** All clones have the same version number, whatever their code is. Reads all of it, which takes about 50 ms. */
+const readBuild = (): string => {
   const root = join(import.meta.dirname, '../..')
   const readCode = (folder: string): readonly Buffer[] =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-      .filter((path) => path.endsWith('.js') && !/(^|\/)page\//.test(path))
+      .filter((path) => path.endsWith('.js') && !/(^|\/)(page|testing)\//.test(path))
       .toSorted()
       .map((path) => readFileSync(join(root, folder, path)))
-  build ??= `${version}+${digestOf(...CODE.flatMap(readCode)).slice(0, 8)}`
+  return `${version}+${digestOf(...CODE.flatMap(readCode)).slice(0, 8)}`
+}
+
+/** The build with which this process has started. */
+export const identifyBuild = (): string => {
+  build ??= readBuild()
   return build
 }
 
 /** The files that name a user's system. */
 export const listSystemFiles = (given: GivenSystem): readonly string[] => {
   if (typeof given === 'string') return looksLikeFile(given) ? [given] : []
-  if ('compose' in given) return [...given.compose, ...(given.envFiles ?? [])]
+  if ('compose' in given)
+    return [...given.compose, ...(given.envFiles ?? []), join(dirname(given.compose[0]!), '.env')]
   return 'program' in given ? given.program.split(' ') : []
 }
 
@@ -67,6 +73,8 @@ export const readInputs = (paths: readonly string[]): Inputs => {
 export const findDifference = ({ schism, files, commit }: Inputs): string | undefined => {
   if (schism !== identifyBuild())
     return `it has schism ${identifyBuild()}, expected ${schism}; install that version and start it again`
+  // Runs load their code from the disk.
+  if (schism !== readBuild()) return 'its schism has changed on the disk; start it again'
   const advice = `start it in a checkout of the same commit, not in ${process.cwd()}`
   for (const [path, digest] of Object.entries(files)) {
     const own = digestFile(path)

@@ -52,6 +52,9 @@ export interface QueueRequest extends Omit<CoordinatorOptions, 'redis' | 'inputs
   readonly jobs: number | undefined
 }
 
+/** Time for the workers that already run to join a new session, ms. */
+const GREETING_MS = 1500
+
 /** Gives a coordinator to `use`, and ends everything afterwards. @throws UsageError, EnvironmentError without a Redis */
 export const withQueue = async <T>(
   request: QueueRequest,
@@ -79,6 +82,8 @@ export const withQueue = async <T>(
     const inputs = readInputs(request.files)
     const coordinator = new Coordinator({ ...request, address, redis, inputs })
     undo.push(() => coordinator.close())
+    // The order of a matrix depends on the number of workers.
+    await coordinator.awaitWorker(request.clusters[0] ?? 'sim', AbortSignal.timeout(GREETING_MS))
     return await use(coordinator)
   } finally {
     for (const step of undo.toReversed()) await step()

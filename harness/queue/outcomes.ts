@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import { attempt, pointLatest } from '../../results/store.ts'
 import { EnvironmentError } from '../errors.ts'
-import type { Outcome } from './protocol.ts'
+import type { Outcome, Report } from './protocol.ts'
 
 /** Beyond this, the largest files of a run are left out. A string in Node holds at most 512 MB. */
 const MOST_BYTES = 256 * 2 ** 20
@@ -56,8 +56,15 @@ export const writeFiles = (files: Readonly<Record<string, string>>, store: strin
   if (first !== undefined) pointLatest(store, first.split('/')[0]!)
 }
 
-export const packOutcome = (outcome: Outcome): Promise<Buffer> =>
+export const packOutcome = (outcome: Report): Promise<Buffer> =>
   promisify(gzip)(JSON.stringify(outcome), { level: 1 })
 
-export const unpackOutcome = async (packed: Buffer): Promise<Outcome> =>
-  JSON.parse((await promisify(gunzip)(packed)).toString()) as Outcome
+export const unpackOutcome = async (packed: Buffer): Promise<Report> =>
+  JSON.parse((await promisify(gunzip)(packed)).toString()) as Report
+
+/** What went wrong with the infrastructure, if anything did and the run has no violation. */
+export const listProblems = (outcome: Outcome): readonly string[] => {
+  const { message, verdict } = Object(outcome.kind === 'done' ? outcome.answer : outcome)
+  if (verdict !== undefined) return verdict.valid === false ? [] : verdict.problems
+  return message === undefined ? [] : [message]
+}

@@ -28,6 +28,8 @@ export interface Session extends Inputs {
   readonly clusters: readonly ClusterName[]
   /** `stopping`: workers interrupt their runs, and still send the results. */
   readonly state: 'running' | 'stopping' | 'ended'
+  /** Worker → why it must take no more runs. */
+  readonly excluded: Readonly<Record<string, string>>
 }
 
 /** A worker's message about itself, which it repeats while it lives. */
@@ -36,6 +38,8 @@ export interface Presence extends WorkerState {
   readonly capacity: Readonly<Partial<Record<ClusterName, number>>>
   /** What faults can use in its containers. */
   readonly abilities: readonly string[]
+  /** The outcome keys of the jobs that it has taken. */
+  readonly jobs: readonly string[]
   /** Session → `joined`, or the reason why the worker takes none of its jobs. */
   readonly sessions: Readonly<Record<string, string>>
 }
@@ -76,14 +80,17 @@ export type Outcome =
       /** Path below the store → content in base64. */
       readonly files: Readonly<Record<string, string>>
     }
-  /** `lost`: the run has no result, but others may have one. The other kinds are the errors of `errors.ts`. */
-  | { readonly kind: 'lost' | 'usage' | 'environment' | 'bug'; readonly message: string }
+  /** `late`: the run did not end in time. `lost`: its process died. The other kinds are the errors of `errors.ts`. */
+  | { readonly kind: 'late' | 'lost' | 'usage' | 'environment' | 'bug'; readonly message: string }
+
+/** An outcome, with the id of its worker and the time that the run took there, ms. */
+export type Report = Outcome & { readonly worker: string; readonly tookMs: number }
 
 /** The beginning of all keys in Redis. */
 export const PREFIX = 'schism'
 
 export const nameQueue = (session: string, cluster: ClusterName): string => `${session}-${cluster}`
 
-/** The key of a job's `Outcome`. BullMQ would copy a job's own result into its stream of events, which is too much for files. */
+/** The key of a job's `Report`. BullMQ would copy a job's own result into its stream of events, which is too much for files. */
 export const outcomeKey = (session: string, job: string): string =>
   `${PREFIX}:outcome:${session}:${job}`

@@ -151,9 +151,27 @@ test('a run that does not end in time is a failure, and the next one runs', asyn
   expect(exitCode).toBe(253)
 })
 
+test('a worker on which every run fails is excluded, and its runs are played elsewhere', async () => {
+  const broken = makeFolder('broken')
+  for (const folder of [cwd, broken])
+    writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
+  cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
+  const programs = ['--cluster', 'programs']
+  await queue.startWorker('broken', { ...here, cwd: broken }, ...programs)
+  await queue.startWorker('good', here, ...programs)
+  const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']
+  const options = ['--time-limit', '1', '--seeds', '1..3', '--json', '--queue', queue.address]
+  const { exitCode, stdout, stderr } = await schism('hunt', ...system, ...options)
+  expect(stderr).toMatch(/^schism: worker broken takes no runs: 3 runs failed there \(/)
+  expect([exitCode, JSON.parse(stdout).trials.length]).toEqual([0, 3])
+})
+
 test('without a worker, the budget still ends a hunt', async () => {
   const { exitCode, stdout } = await schism(...HUNT, '--budget', '1s', '--queue', queue.address)
   expect([exitCode, JSON.parse(stdout).trials]).toEqual([2, []])
+  expect((await schism('hunt', 'etcd', '--budget', '1s', '--queue', queue.address)).exitCode).toBe(
+    253,
+  )
 })
 
 test('a queue that is not Redis gets one line, without the password', async () => {

@@ -22,7 +22,7 @@ const HANDSHAKE_MS = 5000
 
 /** The address without its password, for messages and files. */
 export const hidePassword = (address: string): string =>
-  address.replace(/(\/\/[^:/]*):.*@/, '$1:…@')
+  address.replace(/(\/\/[^:/]*):.*@/, '$1:…@').replace(/\?.*/, '?…')
 
 /** @throws UsageError if this is not the address of a Redis */
 export const checkAddress = (address: string): void => {
@@ -57,8 +57,14 @@ export const connect = async (address: string): Promise<Redis> => {
   } catch (error) {
     redis.disconnect()
     const [place, reason] = [`--queue ${hidePassword(address)}`, codedMessageOf(error)]
-    if (!isOpen) throw new EnvironmentError(`${place}: no Redis answers there (${reason})`)
-    if (/^(NOAUTH|WRONGPASS|NOPERM|ERR|DENIED)/.test(reason))
+    // A proxy or a tunnel accepts the connection, and closes it if its server is down.
+    if (!isOpen || /Connection is closed|ECONNRESET|EPIPE/.test(reason))
+      throw new EnvironmentError(`${place}: no Redis answers there (${reason})`)
+    if (/^(NOAUTH|WRONGPASS)/.test(reason))
+      throw new UsageError(
+        `${place}: the password is wrong or missing; expected redis://:PASSWORD@HOST`,
+      )
+    if (/^(NOPERM|ERR|DENIED)/.test(reason))
       throw new UsageError(`${place}: Redis refuses the connection: ${reason}`)
     throw new UsageError(`${place}: expected Redis or Valkey, but another kind of server answers`)
   }
@@ -125,13 +131,32 @@ export const sessionsIn = (redis: Redis) => new Roster<Session>(redis, `${PREFIX
 export const workersIn = (redis: Redis) => new Roster<Presence>(redis, `${PREFIX}:workers`)
 
 /** Removes the queues of a session with all their jobs. */
-export const removeQueues = (redis: Redis, session: string, clusters: readonly ClusterName[]) =>
-  Promise.all(
-    clusters.map(async (cluster) => {
-      const queue = openQueue(redis, session, cluster)
-      await queue.obliterate({ force: true }).finally(() => queue.close())
-    }),
-  )
+export const removeQueues = async (
+  redis: Redis,
+  session: string,
+  clusters: readonly ClusterName[],
+) => {
+  for (const cluster of clusters) {
+    const queue = openQueue(redis, session, cluster)
+    await queue.obliterate({ force: true }).finally(() => queue.close())
+  }
+  await redis.hdel(QUEUES, session)
+}
+
+/** Session → its kinds of cluster. Unlike the session's own entry, this outlives a killed command. */
+const QUEUES = `${PREFIX}:queues`
+
+/** Notes the queues of a session that is announced, and removes those that killed commands have left. */
+export const registerQueues = async (
+  redis: Redis,
+  { id, clusters }: Pick<Session, 'id' | 'clusters'>,
+) => {
+  await redis.hset(QUEUES, id, clusters.join())
+  const all = await redis.hgetall(QUEUES)
+  for (const { id: alive } of await sessionsIn(redis).list()) delete all[alive]
+  for (const [dead, names] of Object.entries(all))
+    await removeQueues(redis, dead, names.split(',').filter(Boolean) as ClusterName[])
+}
 
 /** The queue for one kind of cluster. It shares the connection, and does not close it. */
 export const openQueue = (redis: Redis, session: string, cluster: ClusterName) =>
@@ -149,8 +174,12 @@ export const findFreePort = (): Promise<number> =>
     })
   })
 
-/** Runs a server until the pipe from its parent closes, so that it also ends if schism is killed. */
-const UNTIL_END_OF_INPUT = 'exec 3<&0; "$@" <&- 3<&- & read -r _ <&3; kill $!; wait'
+/**
+ * Runs a server until the pipe from its parent closes, so that it also ends if schism is killed. The password comes through that
+ * pipe, because every user can read a command line.
+ */
+const UNTIL_END_OF_INPUT =
+  'read -r secret; echo "requirepass $secret" | "$@" & read -r _; kill $!; wait'
 
 export interface LocalRedis {
   readonly address: string
@@ -167,9 +196,10 @@ export const startLocalRedis = async (password: string): Promise<LocalRedis> => 
     )
   const port = await findFreePort()
   const options = ['--bind', '127.0.0.1', '--port', `${port}`, '--save', '', '--dir', tmpdir()]
-  const argv = ['-c', UNTIL_END_OF_INPUT, 'sh', server, ...options, '--requirepass', password]
+  const argv = ['-c', UNTIL_END_OF_INPUT, 'sh', server, '-', ...options]
   // In a process group of its own, because results must still arrive after Ctrl-C.
   const child = execa('sh', argv, { detached: true, reject: false, stdout: 'ignore' })
+  child.stdin.write(`${password}\n`)
   const address = `redis://:${password}@127.0.0.1:${port}`
   const stop = async (): Promise<void> => {
     child.stdin.end()

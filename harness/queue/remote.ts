@@ -7,7 +7,7 @@ import { EnvironmentError, messageOf, UsageError, WithdrawnRun } from '../errors
 import type { RemotePlayers } from '../hunt/hunter.ts'
 import { describeRun } from '../hunt/summary.ts'
 import type { HuntTarget } from '../hunt/trial.ts'
-import type { Coordinator } from './coordinator.ts'
+import type { Coordinator, JobRequest } from './coordinator.ts'
 import type { ClusterName, Task } from './protocol.ts'
 
 const MINUTE_MS = 60_000
@@ -23,12 +23,14 @@ const limitRunMs = (
 
 export const playCasesOn = (coordinator: Coordinator): RemoteCases => ({
   widthFor: (cluster) => coordinator.widthFor(cluster),
+  slotsFor: (cluster) => coordinator.slotsFor(cluster),
   stop: () => coordinator.stop('wanted'),
   play: (job) => {
     const { cluster, request, store, name: title } = job
     const timeoutMs = limitRunMs(cluster, request)
     return coordinator
       .play<CaseAnswer>({ cluster, title, task: { kind: 'case', job }, store, timeoutMs })
+      .then(({ answer, tookMs }) => ({ ...answer, tookMs }))
       .catch((error: unknown): CaseAnswer => {
         const message = messageOf(error)
         if (error instanceof WithdrawnRun) return { kind: 'withdrawn', message }
@@ -41,6 +43,9 @@ export const playCasesOn = (coordinator: Coordinator): RemoteCases => ({
   },
 })
 
+const playOn = async <Answer>(coordinator: Coordinator, request: JobRequest): Promise<Answer> =>
+  (await coordinator.play<Answer>(request)).answer
+
 type RunSettings = Omit<Extract<Task, { kind: 'run' }>, 'kind' | 'run'>
 
 export const playHuntOn = (
@@ -52,13 +57,13 @@ export const playHuntOn = (
 ): RemotePlayers => ({
   width: () => coordinator.widthFor(cluster),
   playTrial: (seed, focus) =>
-    coordinator.play({
+    playOn(coordinator, {
       ...{ cluster, store, title: `${target.system}, seed ${seed}` },
       task: { kind: 'trial', target, seed, focus },
       timeoutMs: limitRunMs(cluster, target),
     }),
   play: (run) =>
-    coordinator.play({
+    playOn(coordinator, {
       ...{ cluster, store, title: `${run.system}, seed ${run.seed}: ${describeRun(run)}` },
       task: { kind: 'run', run, ...settings },
       timeoutMs: limitRunMs(cluster, run),

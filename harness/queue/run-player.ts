@@ -1,4 +1,5 @@
 /** Plays the runs of a hunt on a worker: in containers, in the deterministic machine, or as programs. */
+import { randomBytes } from 'node:crypto'
 import { loadCatalog } from '../catalog.ts'
 import { playRunsHere } from '../hunt/run-place.ts'
 import { withOwnWorkloads } from '../judge/own-workloads.ts'
@@ -16,5 +17,8 @@ export const openRunPlayer = async (first: RunTask, store: string, signal: Abort
   })
   const machine = run.cluster === 'vm' ? await createMachine(found) : undefined
   const place = playRunsHere(found, { machine, threads: 1, store, budget, signal })
-  return { play: (task: RunTask) => place.play(task.run), close: place.close }
+  // The containers of an earlier attempt may still have the names of the planned id.
+  const rename = (id: string): string => id.slice(0, -4) + randomBytes(2).toString('hex')
+  const play = ({ run }: RunTask) => place.play({ ...run, id: rename(run.id) })
+  return { play, close: place.close }
 }

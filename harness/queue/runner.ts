@@ -32,7 +32,7 @@ export class Runner {
     void this.ended.then((how) => {
       this.wasKilled ||= this.settle !== undefined
       this.isUsable = false
-      this.settle?.({ kind: 'lost', message: `the process of the run ended with ${how}` })
+      this.settle?.({ kind: 'lost', message: `the process of the run ended early (${how})` })
     })
   }
 
@@ -53,7 +53,7 @@ export class Runner {
     // What the run had shown until then still counts.
     const { verdict } = Object(outcome.kind === 'done' && outcome.answer)
     if (!isLate || verdict?.valid === false) return outcome
-    return { kind: 'lost', message: `the run did not end within ${duration(job.timeoutMs)}` }
+    return { kind: 'late', message: `the run did not end within ${duration(job.timeoutMs)}` }
   }
 
   /** Interrupts the current run, which still gets its outcome, and ends the process. */

@@ -12,7 +12,7 @@ import bullmq from '#vendor/bullmq'
 import { monotonicMs } from '../clock.ts'
 import { succeeds } from '../promises.ts'
 import { findDifference, identifyBuild } from './inputs.ts'
-import { packOutcome } from './outcomes.ts'
+import { listProblems, packOutcome } from './outcomes.ts'
 import {
   type ClusterName,
   clusterWords,
@@ -50,6 +50,10 @@ const LOCK_MS = 10_000
 const MOST_DEATHS = 5
 /** A coordinator announces its session again within this time after a restart of Redis, ms. */
 const RETURN_MS = 10_000
+/** A worker checks again after this time whether it can join a session, ms. */
+const REFUSAL_MS = 5000
+/** Attempts to store a result that Redis refuses. */
+const MOST_REFUSALS = 8
 const OUTCOME_S = 3600
 const LEAST_FREE_BYTES = 100 * 2 ** 20
 /** After a run has failed on a full disk, the worker rests at least so long, ms. */
@@ -75,7 +79,9 @@ export class QueueWorker {
   private readonly cores: number
   private readonly joined = new Map<string, Joined>()
   private readonly leaving = new Map<string, Promise<void>>()
-  private readonly refused = new Map<string, string>()
+  private readonly refused = new Map<string, { readonly says: string; readonly atMs: number }>()
+  /** The outcome keys of the jobs that it has taken. */
+  private readonly taken = new Set<string>()
   private readonly running = new Map<Job, string>()
   private trouble: { readonly says: string; readonly untilMs: number } | undefined
   private hasServed = false
@@ -93,7 +99,11 @@ export class QueueWorker {
     while (!signal.aborted && !(isOnce && this.hasServed && this.joined.size === 0)) {
       const isConnected = (await giveTime(this.tick(), 5000)) === true
       if (isConnected !== wasConnected)
-        printLine(isConnected ? 'the queue is back' : 'the queue does not answer; waiting for it')
+        printLine(
+          isConnected
+            ? 'the queue is back'
+            : 'the queue does not answer or refuses commands; waiting for it',
+        )
       if (!isConnected) for (const one of this.joined.values()) one.seenMs = monotonicMs()
       wasConnected = isConnected
       await succeeds(delay(TICK_MS, undefined, { signal }))
@@ -112,7 +122,7 @@ export class QueueWorker {
     for (const one of [...this.joined.values()])
       if (one.session.state === 'ended' || monotonicMs() - one.seenMs > RETURN_MS)
         this.leave(one, 'for good')
-      else if (this.trouble !== undefined) this.leave(one, 'to others')
+      else if (this.trouble || this.id in one.session.excluded) this.leave(one, 'to others')
     for (const id of this.refused.keys())
       if (sessions.every((session) => session.id !== id)) this.refused.delete(id)
     await workersIn(redis).publish(this.describe())
@@ -121,11 +131,13 @@ export class QueueWorker {
   private describe(): Presence {
     const { id, name, runs } = this
     const { capacity, abilities } = this.options
+    const refused = [...this.refused].map(([session, { says }]) => [session, says] as const)
     const joined = [...this.joined.keys()].map((session) => [session, JOINED] as const)
     return {
       ...{ id, name, runs, capacity, abilities, schism: identifyBuild() },
       running: [...this.running.values()],
-      sessions: Object.fromEntries([...this.refused, ...joined]),
+      sessions: Object.fromEntries([...refused, ...joined]),
+      jobs: [...this.taken],
       ...(this.trouble && { trouble: this.trouble.says }),
     }
   }
@@ -158,18 +170,25 @@ export class QueueWorker {
       return
     }
     const { capacity, printLine } = this.options
-    const isKnown = this.refused.has(session.id) || this.leaving.has(session.id)
+    const earlier = this.refused.get(session.id)
+    const isKnown =
+      monotonicMs() - (earlier?.atMs ?? -Infinity) < REFUSAL_MS || this.leaving.has(session.id)
     if (isKnown || session.state !== 'running' || this.trouble !== undefined) return
     const clusters = session.clusters.filter((cluster) => cluster in capacity)
     const wanted = session.clusters.map((cluster) => clusterWords[cluster]).join(' or ')
-    const refusal = clusters.length === 0 ? `it cannot run ${wanted}` : findDifference(session)
-    if (refusal === undefined) this.join(session, clusters)
-    else this.refused.set(session.id, refusal)
-    printLine(
-      refusal === undefined
-        ? `joined ${session.title}`
-        : `this worker takes no runs of ${session.title}: ${refusal}`,
-    )
+    const refusal =
+      clusters.length === 0
+        ? `it cannot run ${wanted}`
+        : (session.excluded[this.id] ?? findDifference(session))
+    if (refusal === undefined) {
+      this.refused.delete(session.id)
+      this.join(session, clusters)
+      printLine(`joined ${session.title}`)
+      return
+    }
+    this.refused.set(session.id, { says: refusal, atMs: monotonicMs() })
+    if (refusal !== earlier?.says)
+      printLine(`this worker takes no runs of ${session.title}: ${refusal}`)
   }
 
   private join(session: Session, clusters: readonly ClusterName[]): void {
@@ -181,7 +200,12 @@ export class QueueWorker {
           const count = Math.floor(this.cores / capacity[cluster]!)
           const work = this.slots.use(count, () => this.handleJob(one, cluster, job, token))
           one.working.add(work)
-          return work.finally(() => one.working.delete(work))
+          const key = outcomeKey(session.id, job.id!)
+          this.taken.add(key)
+          return work.finally(() => {
+            one.working.delete(work)
+            this.taken.delete(key)
+          })
         },
         {
           ...waitingConnection(address),
@@ -224,9 +248,15 @@ export class QueueWorker {
     job: Job<JobData>,
     token: string | undefined,
   ): Promise<string> {
-    const { redis, printLine } = this.options
-    const canStart = !one.isLeaving && one.session.state === 'running' && !this.trouble
-    const outcome = canStart ? await this.play(one, cluster, job) : undefined
+    const begun = monotonicMs()
+    const unstarted = { kind: 'lost', message: 'the command is stopping' } as const
+    const canStart = !one.isLeaving && !this.trouble
+    const isWanted = one.session.state === 'running'
+    const outcome = !isWanted
+      ? unstarted
+      : canStart
+        ? await this.play(one, cluster, job)
+        : undefined
     const isFull = outcome !== undefined && hasFilledDisk(outcome)
     if (isFull) this.rest('a run failed because a disk is full; make room there', REST_MS)
     if (outcome === undefined || isFull || one.isLeaving) {
@@ -235,17 +265,25 @@ export class QueueWorker {
       await job.moveToWait(token)
       throw new bullmq.WaitingError()
     }
-    if (outcome.kind !== 'done') printLine(`${job.name}: ${outcome.message}`)
-    const named =
-      outcome.kind === 'lost'
-        ? { ...outcome, message: `worker ${this.name}: ${outcome.message}` }
-        : outcome
-    const packed = await packOutcome(named)
-    const key = outcomeKey(one.session.id, job.id!)
-    while (!one.isLeaving && !(await succeeds(redis.set(key, packed, 'EX', OUTCOME_S))))
-      await delay(TICK_MS)
+    await this.report(one, job, outcome, monotonicMs() - begun)
     this.runs++
     return `played by ${this.name}`
+  }
+
+  /** Stores the outcome of a job. Waits for a Redis that is down, but not for one that is full. */
+  private async report(one: Joined, job: Job, outcome: Outcome, tookMs: number): Promise<void> {
+    const { redis, printLine } = this.options
+    if (outcome.kind !== 'done') printLine(`${job.name}: ${outcome.message}`)
+    const packed = await packOutcome({ ...outcome, worker: this.id, tookMs })
+    const key = outcomeKey(one.session.id, job.id!)
+    for (let refusals = 0; !one.isLeaving; await delay(TICK_MS)) {
+      const error = await redis.set(key, packed, 'EX', OUTCOME_S).catch((error: Error) => error)
+      if (error === 'OK') return
+      if (!error.message.startsWith('OOM') || ++refusals < MOST_REFUSALS) continue
+      throw new Error(
+        `Redis has no room for a result of ${packed.length} bytes: raise its maxmemory`,
+      )
+    }
   }
 
   private async play(one: Joined, cluster: ClusterName, job: Job<JobData>): Promise<Outcome> {
@@ -272,9 +310,8 @@ export class QueueWorker {
 }
 
 /** Whether the worker's own disk made a run fail. A tested node whose disk a fault has filled only says so in its log. */
-const hasFilledDisk = (outcome: Outcome): boolean => {
-  const { message, verdict } = Object(outcome.kind === 'done' ? outcome.answer : outcome)
-  const problems: unknown[] = verdict?.valid === false ? [] : (verdict?.problems ?? [message])
-  const isOwn = (problem: string): boolean => /^cannot |: cannot be |^ENOSPC/.test(problem)
-  return problems.map(String).some((one) => isOwn(one) && /ENOSPC|no space left/i.test(one))
-}
+const hasFilledDisk = (outcome: Outcome): boolean =>
+  listProblems(outcome).some(
+    (problem) =>
+      /^cannot |: cannot be |^ENOSPC/.test(problem) && /ENOSPC|no space left/i.test(problem),
+  )

@@ -1,6 +1,6 @@
 /** All campaigns, live: their findings by cause, their coverage over time, their workers and what these are trying. */
 import { LineList, Table } from '../../../results/report/page/elements.tsx'
-import { duration } from '../../../results/report/text.ts'
+import { counted, duration } from '../../../results/report/text.ts'
 import type { CampaignsAnswer, ShownCampaign } from '../campaigns.ts'
 import { useRequest } from './api.ts'
 import { Awaited, number } from './elements.tsx'
@@ -65,7 +65,7 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
             <>
               <Table
                 id={`workers-${name}`}
-                heads={['worker', 'schism', 'runs', 'now']}
+                heads={['worker', 'schism', 'runs since its start', 'now']}
                 rows={workers.map((one) => [
                   ...[one.name, one.schism, number(one.runs)],
                   one.trouble ? `takes no runs: ${one.trouble}` : one.running.join('; ') || 'idle',
@@ -88,10 +88,10 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
       ) : null}
       {favoured.length === 0 ? null : (
         <>
-          <h2>Traits of the runs that found most</h2>
+          <h2>What the runs that found most had in common, best first</h2>
           <LineList
             class="favoured"
-            texts={favoured.map(({ trait, runs }) => `${trait} (${runs} runs)`)}
+            texts={favoured.map(({ trait, runs }) => `${trait}: tried in ${runs} runs`)}
           />
         </>
       )}
@@ -105,8 +105,8 @@ const Finding = ({ finding }: { readonly finding: ShownCampaign['findings'][0] }
     <details class="finding">
       <summary>
         <span class={`outcome ${state === 'open' ? 'violation' : 'valid'}`}>{state}</span> {id}{' '}
-        <strong>{anomalies.join(', ')}</strong> with {faults.join(', ') || 'no fault'}, in{' '}
-        {number(count)} {count === 1 ? 'run' : 'runs'}: {says}
+        <strong>{anomalies.join(', ')}</strong> with {faults.join(', ') || 'no fault'}, found by{' '}
+        {counted(count, 'run')}: {says}
       </summary>
       <p>
         {summary} (<a href={`/runs/${encodeURIComponent(run)}/report`}>report</a>,{' '}
@@ -141,7 +141,7 @@ const Curve = ({ timeline, of }: CurveProps) => {
         <polyline points={points.join(' ')} />
       </svg>
       <figcaption>
-        {number(last[of])} {of}
+        {counted(last[of], of.slice(0, -1))}
         {of === 'runs' || last[of] === 0
           ? ` in ${duration(1000 * last.s)}`
           : `; the last new one after ${duration(1000 * since.s)}`}
