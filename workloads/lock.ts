@@ -9,7 +9,14 @@
 import { lockSafetyWith } from '../checkers/lock-safety.ts'
 import { stats } from '../checkers/stats.ts'
 import { eachThread, milliseconds } from '../harness/generators/index.ts'
-import { type Checker, defineWorkload, type Generator, type LockCall } from '../harness/index.ts'
+import {
+  type Checker,
+  type Client,
+  DefiniteError,
+  defineWorkload,
+  type Generator,
+  type LockCall,
+} from '../harness/index.ts'
 
 /**
  * The part of a lease that a careful client relies on: clocks run at different speeds, and it must stop before
@@ -54,6 +61,7 @@ export default defineWorkload({
     }
     return {
       generator: eachThread(holder(habits, { at: 'free', from: 0, held: 0 })),
+      guard: holdOneAtMost,
       checkers: {
         'lock-safety': lockSafetyWith({
           leaseMs: options.lease === 'obeyed' ? ttlMs * RELIABLE : Number.POSITIVE_INFINITY,
@@ -63,6 +71,22 @@ export default defineWorkload({
     }
   },
 })
+
+/** A client holds at most one lock, and releases only that one. Clients of systems rely on this. */
+const holdOneAtMost = (client: Client<LockCall>): Client<LockCall> => {
+  let held: Pick<LockCall, 'key'> | undefined
+  return {
+    invoke: async (call, signal) => {
+      if (held !== undefined && (call.f === 'acquire' || call.key !== held.key))
+        throw new DefiniteError(`not sent: this client holds lock ${held.key}`)
+      held = undefined
+      const answer = await client.invoke(call, signal)
+      if (call.f === 'acquire') held = call
+      return answer
+    },
+    close: () => client.close(),
+  }
+}
 
 /** Adds how many waiting clients a release wakes, if the clients count that. More than one is the herd effect. */
 const statsWithNotifications: Checker<LockCall> = (history, limits) => {

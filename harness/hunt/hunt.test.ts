@@ -3,6 +3,7 @@ import { loadCatalog } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { System } from '../plugin/system.ts'
+import { withCalls } from './reductions.ts'
 import { shrink } from './shrink.ts'
 import { summarizeTrial } from './summary.ts'
 import { drawTrial, type HuntTarget, playTrial } from './trial.ts'
@@ -117,6 +118,20 @@ describe('shrinking', () => {
     const again = await playTrial(smallest.run, catalog)
     expect(again.proof?.anomaly).toEqual(smallest.proof.anomaly)
   })
+})
+
+test('a minimized run cannot make a correct lock look broken by acquiring it twice', async () => {
+  const target = {
+    system: 'zookeeper-like',
+    options: {},
+    workload: 'lock',
+    faults: [],
+    timeLimitS: 1,
+  }
+  const acquire = { f: 'acquire', key: 0, value: { ttlMs: 2000 } }
+  const calls = [1, 1, 0].map((thread, nth) => ({ ...acquire, thread, at: nth / 10 }))
+  const { proof } = await playTrial(withCalls(drawTrial(target, 1, catalog), calls), catalog)
+  expect(proof).toBeUndefined()
 })
 
 test('a repetition in which nothing is answered says nothing about a finding', async () => {

@@ -1,7 +1,7 @@
 /** Workloads: what clients do in a run, and which checkers judge the history. */
 import type { Checker } from '../../checkers/checker.ts'
 import type { Call, HistoryEvent, Key } from '../../checkers/history/history.ts'
-import type { OpenClient } from './client.ts'
+import type { Client, OpenClient } from './client.ts'
 import type { DataType } from './data-types.ts'
 import type { Generator } from './generator.ts'
 import type { Options, OptionValues } from './options.ts'
@@ -19,6 +19,11 @@ export interface Plan<C extends Call = Call> {
   readonly final?: Generator<C> | ((keys: readonly Key[]) => Generator<C>)
   /** Is told each event of a client, for final reads that depend on what was acknowledged. */
   observe?(event: HistoryEvent<C>): void
+  /**
+   * Wraps each client, so that it refuses calls that the generator would never make. A minimized or handwritten plan can list
+   * such calls, and the system would be blamed for what its client does with them.
+   */
+  guard?(client: Client<C>): Client<C>
   /** By their name in the verdict. */
   readonly checkers: Readonly<Record<string, Checker<C>>>
 }

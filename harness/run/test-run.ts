@@ -314,19 +314,17 @@ export class TestRun {
     const nodeOf = (thread: number) => serving[placeClient(thread, placement, serving.length)]!
     // The workload and the client use the same data type, which this code does not know.
     const open = this.system.clients[workload.client] as OpenClient
+    const { guard } = this.plan
     const fresh = Math.max(0, ...this.interpreters.map(({ freshProcess }) => freshProcess))
     const interpreter = new Interpreter<Call>({
       threads,
       firstProcess: Math.ceil(fresh / threads) * threads,
       clock,
-      open: (thread, session) =>
-        open({
-          cluster,
-          session,
-          node: nodeOf(thread),
-          options: run.systemOptions,
-          timeoutMs: run.operationTimeoutMs,
-        }),
+      open: (thread, session) => {
+        const { systemOptions: options, operationTimeoutMs: timeoutMs } = run
+        const opening = open({ cluster, session, node: nodeOf(thread), options, timeoutMs })
+        return guard && run.schedule.calls ? opening.then(guard) : opening
+      },
       nodeOf: (thread) => nodeOf(thread).name,
       safe: new Set(workload.safe),
       timeoutMs: run.operationTimeoutMs,
