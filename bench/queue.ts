@@ -10,8 +10,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { startQueue, startSchism } from '../harness/testing/queue.ts'
 import { median, table } from './measure.ts'
 
-const RUNS = 1500
-const ROUNDS = 3
+const RUNS = 800
+const ROUNDS = 5
 const cwd = mkdtempSync(join(tmpdir(), 'schism-bench-'))
 const place = { cwd, env: { TMPDIR: join(cwd, 'tmp') } }
 mkdirSync(place.env.TMPDIR)
@@ -51,6 +51,10 @@ try {
   console.log('300 runs, one worker killed, Redis restarted: 300 results, each once, nothing left')
 
   await startWorkers(4)
+  // Workers live long, so their first command, in which they compile their code, is shown apart.
+  console.log(
+    `first command of the workers: ${(await hunt(RUNS, '--queue', queue.address)).toFixed(1)} runs/s`,
+  )
   const rounds: [alone: number, queued: number, ratio: number][] = []
   for (let nth = 0; nth < ROUNDS; nth++) {
     const alone = await hunt(RUNS, '--jobs', '2')

@@ -5,8 +5,6 @@ import { Piscina } from 'piscina'
 export interface WorkerPoolOptions {
   /** Maximum number of threads. Idle threads are kept for the next task. */
   readonly threads: number
-  /** Passed to every thread at its start, as `workerData`. */
-  readonly data?: unknown
   /** Memory limit per thread. A thread that exceeds it ends with the error code `ERR_WORKER_OUT_OF_MEMORY`. */
   readonly memoryBytes?: number
 }
@@ -14,7 +12,7 @@ export interface WorkerPoolOptions {
 /** @param file the module whose default export runs a task: `new URL('./worker.js', import.meta.url)` */
 export const workerPool = <Task, Result>(
   file: URL,
-  { threads, data, memoryBytes }: WorkerPoolOptions,
+  { threads, memoryBytes }: WorkerPoolOptions,
 ): Piscina<Task, Result> =>
   new Piscina({
     filename: fileURLToPath(file),
@@ -23,7 +21,6 @@ export const workerPool = <Task, Result>(
     idleTimeout: Number.POSITIVE_INFINITY,
     // Idle threads must still receive messages, such as the request to stop.
     atomics: 'disabled',
-    workerData: data,
     ...(memoryBytes === undefined
       ? {}
       : { resourceLimits: { maxOldGenerationSizeMb: Math.ceil(memoryBytes / 2 ** 20) } }),

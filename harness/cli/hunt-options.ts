@@ -141,7 +141,7 @@ export const withHunter = async (
     drawTrial(target, 1, found.catalog)
     for (const remark of found.remarks) printLine(remark)
     signal.addEventListener('abort', () => coordinator?.stop('unwanted'))
-    const remote = coordinator && playHuntOn(coordinator, cluster, target, shared.store, system)
+    const remote = coordinator && playHuntOn(coordinator, cluster, shared.store, system)
     const hunter = await openHunter({ ...shared, target, remote })
     return use({ ...shared, files, budgetMs, target, hunter, coordinator }).finally(hunter.close)
   })

@@ -1,4 +1,5 @@
 /** Plays and minimizes the runs of one target: simulated or real, on this machine or on the workers of a queue. */
+import { randomUUID } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -71,11 +72,17 @@ export const openHunter = async (settings: HunterSettings): Promise<Hunter> => {
 const huntInSimulation = (settings: HunterSettings): Hunter => {
   const { found, target, store, budget, findings, remote, signal } = settings
   const chooser = settings.hasSeeds ? undefined : new FocusChooser()
-  const players = new Players(target, settings.jobs ?? availableParallelism(), signal)
+  const huntId = randomUUID()
+  const players = new Players(settings.jobs ?? availableParallelism(), signal)
   return {
     width: remote?.width ?? (() => players.threads),
     playSeed: async (seed) => {
-      const played = await (remote ?? players).playTrial(seed, chooser?.choose(seed))
+      const played = await (remote ?? players).playTrial({
+        huntId,
+        target,
+        seed,
+        focus: chooser?.choose(seed),
+      })
       chooser?.learn(played.summary, played.newSituations)
       return played
     },

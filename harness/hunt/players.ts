@@ -4,10 +4,8 @@ import type { Piscina } from 'piscina'
 import type { RunRecord } from '../../results/run.ts'
 import { LostRun } from '../errors.ts'
 import { workerPool } from '../worker-pool.ts'
-import type { Focus } from './focus.ts'
-import type { HuntTarget } from './trial.ts'
 import type { ReplayedTrial, Violation } from './violation.ts'
-import type { PlayedTrial, TrialTask } from './worker.ts'
+import type { PlayedTrial, SeedTask, TrialTask } from './worker.ts'
 
 /** A simulation that takes longer is in an endless loop of the tested program, ms. */
 const TRIAL_MS = 180_000
@@ -17,17 +15,16 @@ export class Players {
 
   /** @param signal ends all threads at once; what they play is rejected */
   constructor(
-    target: HuntTarget,
     readonly threads: number,
     private readonly signal: AbortSignal,
   ) {
-    this.pool = workerPool(new URL('./worker.js', import.meta.url), { threads, data: target })
+    this.pool = workerPool(new URL('./worker.js', import.meta.url), { threads })
     signal.addEventListener('abort', () => void this.close(), { once: true })
   }
 
   /** @throws Error on a bug in a checker; LostRun if the run does not end */
-  playTrial(seed: number, focus: Focus | undefined): Promise<PlayedTrial> {
-    return this.play({ seed, focus }) as Promise<PlayedTrial>
+  playTrial(task: SeedTask): Promise<PlayedTrial> {
+    return this.play(task) as Promise<PlayedTrial>
   }
 
   /** Plays a run once and looks for an anomaly of this type (`judgeReplay`). */

@@ -1,5 +1,4 @@
 /** Plays trials on a worker thread. */
-import { workerData } from 'piscina'
 import type { RunRecord } from '../../results/run.ts'
 import { loadCatalog } from '../catalog.ts'
 import { messageOf } from '../errors.ts'
@@ -8,9 +7,17 @@ import { summarizeTrial, type TrialSummary } from './summary.ts'
 import { drawTrial, type HuntTarget, playTrial } from './trial.ts'
 import { judgeReplay, type ReplayedTrial, type Violation, violationOf } from './violation.ts'
 
+export interface SeedTask {
+  /** Differs between hunts. The thread of a queue's worker serves many. */
+  readonly huntId: string
+  readonly target: HuntTarget
+  readonly seed: number
+  readonly focus?: Focus | undefined
+}
+
 /** A trial of a hunt, or a candidate for a smaller run that shows an anomaly of this type. */
 export type TrialTask =
-  | { readonly seed: number; readonly focus: Focus | undefined }
+  | SeedTask
   | { readonly run: RunRecord; readonly anomaly: string; readonly checker?: string | undefined }
 
 export interface PlayedTrial {
@@ -23,16 +30,18 @@ export interface PlayedTrial {
 /** Limit for the checkers of a candidate, ms. One that takes longer is no simplification. */
 const CANDIDATE_MS = 3000
 
-const target = workerData as HuntTarget
 const loading = loadCatalog()
 const met = new Set<string>()
+let huntId = ''
 
 export default async (task: TrialTask): Promise<PlayedTrial | ReplayedTrial> => {
   const catalog = await loading
   if ('run' in task)
     return judgeReplay(await playTrial(task.run, catalog, CANDIDATE_MS), task.anomaly, task.checker)
+  if (task.huntId !== huntId) met.clear()
+  huntId = task.huntId
   try {
-    const run = drawTrial({ ...target, ...task.focus }, task.seed, catalog)
+    const run = drawTrial({ ...task.target, ...task.focus }, task.seed, catalog)
     const trial = await playTrial(run, catalog)
     const newSituations = trial.simulated.situations.filter((situation) => !met.has(situation))
     for (const situation of newSituations) met.add(situation)

@@ -56,11 +56,18 @@ export const writeFiles = (files: Readonly<Record<string, string>>, store: strin
   if (first !== undefined) pointLatest(store, first.split('/')[0]!)
 }
 
-export const packOutcome = (outcome: Report): Promise<Buffer> =>
-  promisify(gzip)(JSON.stringify(outcome), { level: 1 })
+/** Compressing less than this would take longer than sending it. */
+const SMALL_BYTES = 2 ** 16
+
+export const packOutcome = async (outcome: Report): Promise<Buffer> => {
+  const text = JSON.stringify(outcome)
+  return text.length < SMALL_BYTES ? Buffer.from(text) : promisify(gzip)(text, { level: 1 })
+}
 
 export const unpackOutcome = async (packed: Buffer): Promise<Report> =>
-  JSON.parse((await promisify(gunzip)(packed)).toString()) as Report
+  JSON.parse(
+    (packed[0] === '{'.charCodeAt(0) ? packed : await promisify(gunzip)(packed)).toString(),
+  ) as Report
 
 /** What went wrong with the infrastructure, if anything did and the run has no violation. */
 export const listProblems = (outcome: Outcome): readonly string[] => {

@@ -6,8 +6,7 @@
 import type { WorkerState } from '../../results/campaign.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { CaseJob } from '../ci/play.ts'
-import type { Focus } from '../hunt/focus.ts'
-import type { HuntTarget } from '../hunt/trial.ts'
+import type { SeedTask } from '../hunt/worker.ts'
 import type { Budget } from '../judge/limits.ts'
 import type { GivenSystem } from '../user-systems/resolve.ts'
 import type { Inputs } from './inputs.ts'
@@ -50,12 +49,7 @@ export type Task =
   /** A case of `schism ci`. */
   | { readonly kind: 'case'; readonly job: CaseJob }
   /** A simulated run of a hunt, which leaves no files. */
-  | {
-      readonly kind: 'trial'
-      readonly target: HuntTarget
-      readonly seed: number
-      readonly focus?: Focus | undefined
-    }
+  | ({ readonly kind: 'trial' } & SeedTask)
   /** Any other run of a hunt. */
   | {
       readonly kind: 'run'

@@ -6,7 +6,6 @@ import type { CaseAnswer } from '../ci/worker.ts'
 import { EnvironmentError, messageOf, UsageError, WithdrawnRun } from '../errors.ts'
 import type { RemotePlayers } from '../hunt/hunter.ts'
 import { describeRun } from '../hunt/summary.ts'
-import type { HuntTarget } from '../hunt/trial.ts'
 import type { Coordinator, JobRequest } from './coordinator.ts'
 import type { ClusterName, Task } from './protocol.ts'
 
@@ -51,16 +50,15 @@ type RunSettings = Omit<Extract<Task, { kind: 'run' }>, 'kind' | 'run'>
 export const playHuntOn = (
   coordinator: Coordinator,
   cluster: ClusterName,
-  target: HuntTarget,
   store: string,
   settings: RunSettings,
 ): RemotePlayers => ({
   width: () => coordinator.widthFor(cluster),
-  playTrial: (seed, focus) =>
+  playTrial: (task) =>
     playOn(coordinator, {
-      ...{ cluster, store, title: `${target.system}, seed ${seed}` },
-      task: { kind: 'trial', target, seed, focus },
-      timeoutMs: limitRunMs(cluster, target),
+      ...{ cluster, store, title: `${task.target.system}, seed ${task.seed}` },
+      task: { kind: 'trial', ...task },
+      timeoutMs: limitRunMs(cluster, task.target),
     }),
   play: (run) =>
     playOn(coordinator, {

@@ -20,7 +20,7 @@ interface Player {
 const interrupt = new AbortController()
 const { signal } = interrupt
 
-/** A session has tasks of one kind, for one system if it is a hunt. Each kind loads only its own code, to start sooner. */
+/** A process gets tasks of one kind, and runs of one system. Each kind loads only its own code, to start sooner. */
 const createPlayer = async (first: Task, store: string): Promise<Player> => {
   if (first.kind === 'case') {
     const pool = new (await import('../ci/case-pool.ts')).CasePool(signal, 1)
@@ -30,9 +30,9 @@ const createPlayer = async (first: Task, store: string): Promise<Player> => {
     }
   }
   if (first.kind === 'trial') {
-    const players = new (await import('../hunt/players.ts')).Players(first.target, 1, signal)
+    const players = new (await import('../hunt/players.ts')).Players(1, signal)
     return {
-      play: ({ seed, focus }: typeof first) => players.playTrial(seed, focus),
+      play: (task: typeof first) => players.playTrial(task),
       close: () => players.close(),
     }
   }

@@ -43,7 +43,7 @@ export interface WorkerOptions extends Pick<Presence, 'capacity' | 'abilities'> 
   readonly signal: AbortSignal
 }
 
-const TICK_MS = 250
+const TICK_MS = 500
 /** The job of a dead worker is repeated after this time, and at most half as much again; ms. */
 const LOCK_MS = 10_000
 /** A job that has outlived more workers probably kills them. */
@@ -82,6 +82,8 @@ export class QueueWorker {
   private readonly refused = new Map<string, { readonly says: string; readonly atMs: number }>()
   /** The outcome keys of the jobs that it has taken. */
   private readonly taken = new Set<string>()
+  /** Idle processes for simulated hunts. They outlive a session, because their code needs a hundred runs to reach full speed. */
+  private readonly warm: Runner[] = []
   private readonly running = new Map<Job, string>()
   private trouble: { readonly says: string; readonly untilMs: number } | undefined
   private hasServed = false
@@ -110,6 +112,7 @@ export class QueueWorker {
     }
     for (const one of [...this.joined.values()]) this.leave(one, 'to others')
     await Promise.all(this.leaving.values())
+    await Promise.all(this.warm.map((runner) => runner.close()))
     await giveTime(workersIn(redis).remove(this.id))
   }
 
@@ -289,7 +292,9 @@ export class QueueWorker {
   private async play(one: Joined, cluster: ClusterName, job: Job<JobData>): Promise<Outcome> {
     const { timeoutMs = job.data.timeoutMs, clean, printLine } = this.options
     const isSimulated = cluster === 'sim'
-    let runner = one.idle.pop()
+    // All other processes load files of the user, which may change between sessions.
+    const idle = job.data.task.kind === 'trial' ? this.warm : one.idle
+    let runner = idle.pop()
     if (runner?.isUsable !== true) runner = new Runner()
     one.runners.add(runner)
     this.running.set(job, job.name)
@@ -298,12 +303,10 @@ export class QueueWorker {
       void succeeds(job.updateProgress({ worker: this.name }))
     }
     const outcome = await runner.play({ ...job.data, timeoutMs }, isSimulated)
-    if (runner.isUsable) one.idle.push(runner)
-    else {
-      await runner.close()
-      one.runners.delete(runner)
-      if (runner.wasKilled) await succeeds(clean())
-    }
+    if (runner.isUsable) idle.push(runner)
+    else await runner.close()
+    if (!one.idle.includes(runner)) one.runners.delete(runner)
+    if (runner.wasKilled) await succeeds(clean())
     this.running.delete(job)
     return outcome
   }
