@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import ClosingLine from './scripts/closing-line.ts'
@@ -34,7 +35,8 @@ const unit = {
     expect,
     // Files share a process, and what it has loaded: none changes what another one sees.
     isolate: false,
-    maxWorkers: '100%',
+    // Some files mostly wait for the processes that they start.
+    maxWorkers: availableParallelism() + 1,
     server: { deps: { external: [/\/dist\//] } },
     testTimeout: 180_000,
   },
@@ -85,7 +87,8 @@ const qemu = unless(
   !existsSync('/usr/bin/qemu-system-x86_64'),
   'there is no QEMU, so nothing is replayed in the deterministic machine (apt-get install qemu-system-x86)',
 )
-if (!qemu) docker.test.exclude = [...exclude, 'harness/vm/**']
+// .ci/run starts the test of the machine by itself, long before the others.
+if (!qemu || process.env.SCHISM_MACHINE_APART) docker.test.exclude = [...exclude, 'harness/vm/**']
 const redis = unless(
   !(process.env.PATH ?? '').split(':').some((folder) => existsSync(`${folder}/redis-server`)),
   'there is no Redis, so no test uses a queue (apt-get install redis-server)',
@@ -99,7 +102,8 @@ const chromium = unless(
 )
 
 /** These take minutes. If one of them began last, the others would wait for it. */
-const LONGEST = /\/(machine|conformance|guide|isolated-leader)\.docker\.test|\/programs\.test/
+const LONGEST =
+  /\/(machine|conformance|guide|isolated-leader)\.docker\.test|\/(programs|queue|campaign)\.test/
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -43,6 +43,12 @@ const signatures: readonly Signature[] = [
   },
   { name: 'cas-register', fs: ['read', 'write', 'cas'], fits: isRegister },
   {
+    name: 'file-contents',
+    fs: ['read', 'write', 'append'],
+    fits: (history) =>
+      allInputs(history, ['write', 'append'], (value) => 'record' in Object(value)),
+  },
+  {
     name: 'dirty-read',
     fs: ['read', 'write'],
     fits: (history) => readsListInputs(history, 'write') && repeatsValues(history),

@@ -8,7 +8,7 @@ import {
   rmSync,
   symlinkSync,
 } from 'node:fs'
-import { setPriority, tmpdir } from 'node:os'
+import { getPriority, setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { perform, readGuide } from '../testing/guide.ts'
@@ -20,7 +20,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 test('the guide leads from a violation to the log line, and its finding replays exactly', async () => {
   // The machine does not notice a busy host, but the other tests would notice the machine.
-  setPriority(5)
+  setPriority(Math.max(5, getPriority()))
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
   symlinkSync(
     join(import.meta.dirname, '../../bin/schism.mjs'),
@@ -40,4 +40,4 @@ test('the guide leads from a violation to the log line, and its finding replays 
 
   expect(cleanMachineCache().filter((path) => path.includes('snapshot-'))).toHaveLength(1)
   expect(readdirSync(machineCache())).toEqual([])
-}, 1_500_000)
+}, 1_900_000)

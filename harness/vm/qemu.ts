@@ -3,7 +3,8 @@
  * source of randomness, and no device that answers at a time of the host's choosing. All disks are persistent memory.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { readFileSync, statSync } from 'node:fs'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
+import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Duplex } from 'node:stream'
@@ -150,6 +151,9 @@ export class Qemu {
         stdio: ['pipe', 'pipe', 'pipe', mailbox.file, mailbox.console, 'pipe'],
       },
     )
+    // Linux schedules a detached process as a group of its own, which would undo `nice schism …`.
+    if (getPriority() > 0)
+      failuresOf(() => writeFileSync(`/proc/${this.child.pid}/autogroup`, `${getPriority()}`))
     this.shell = this.child.stdio.at(5) as Duplex
     const addError = (text: unknown): void => {
       this.errors += String(text)

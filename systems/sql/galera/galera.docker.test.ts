@@ -1,4 +1,5 @@
 /** What is particular to Galera: transactions that meet on different nodes, and a node that is alone. */
+import { setTimeout } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../../harness/index.ts'
 import { sharedCluster } from '../../../harness/testing/cluster.ts'
@@ -17,7 +18,9 @@ describe('Galera', () => {
     const isThere = (value: number) => () =>
       expect.poll(() => balance(witness, 'x'), { timeout: 30_000, interval: 10 }).toBe(value)
     await isThere(1)()
-    expect(await lostUpdate(first, second, isThere(2))).toBe('both')
+    // The write is visible a moment before its applier has ended, and until then it still conflicts.
+    const isApplied = () => isThere(2)().then(() => setTimeout(500))
+    expect(await lostUpdate(first, second, isApplied)).toBe('both')
     await isThere(3)()
   })
 
