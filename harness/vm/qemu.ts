@@ -41,9 +41,16 @@ const kernelOptions = [
   ],
 ]
 
+/**
+ * Nobody reads the recording. It is on because only then do QEMU's processor and its main loop exclude each other. Otherwise the main
+ * loop can see a halted processor whose last instructions are not counted yet, and skips too far to the next timer
+ * (`icount_start_warp_timer`): on a starved host, replays differed by some nanoseconds.
+ */
+const CLOCK = 'shift=0,sleep=off,rr=record,rrfile=/dev/null'
+
 /** The arguments that are the same for all machines. */
 export const hardware: readonly string[] = [
-  ...['-accel', 'tcg,thread=single,tb-size=512', '-icount', 'shift=0,sleep=off', '-seed', '1'],
+  ...['-accel', 'tcg,thread=single,tb-size=512', '-icount', CLOCK, '-seed', '1'],
   ...['-rtc', 'base=2027-01-01T00:00:00,clock=vm', '-cpu', `${CPU_MODEL},enforce`, '-smp', '1'],
   ...['-machine', 'pc-i440fx-7.2,nvdimm=on,memory-backend=ram,smm=off,vmport=off'],
   ...['-m', `${MEMORY_BYTES}B,slots=32,maxmem=128G`, '-nodefaults', '-no-user-config'],
@@ -107,14 +114,11 @@ const listArguments = ({ disks }: MachineFiles, start: Start): readonly string[]
     ...memory('ram', 'memory', MEMORY_BYTES),
     ...all.flatMap((words, nth) => [...words, '-device', `nvdimm,memdev=disk${nth}`]),
     ...['bios', 'kernel', 'initrd'].flatMap((file) => [`-${file}`, join(disks[0]!, '..', file)]),
-    ...[
-      '-serial',
-      'file:/proc/self/fd/4',
-      '-chardev',
-      'socket,id=shell,fd=5',
-      '-serial',
-      'chardev:shell',
-    ],
+    ...['-serial', 'file:/proc/self/fd/4'],
+    // Not `-serial`, whose input would wait in the queue of the recording.
+    ...['-chardev', 'socket,id=shell,fd=5', '-device', 'isa-serial,chardev=shell,index=1'],
+    // The state of the devices is saved without these two sections.
+    ...['-global', 'migration.send-configuration=off', '-machine', 'suppress-vmdesc=on'],
     ...['-qmp', 'stdio', '-S', ...(start === 'boot' ? [] : ['-incoming', 'defer'])],
   ]
 }
@@ -187,19 +191,20 @@ export class Qemu {
   /** Boots the machine, or resumes it from its snapshot. */
   async run(): Promise<void> {
     await this.execute('qmp_capabilities')
-    // Memory and disks are files already, so a snapshot needs only the state of the devices.
-    const capabilities = [{ capability: 'x-ignore-shared', state: true }]
-    await this.execute('migrate-set-capabilities', { capabilities })
-    if (this.start !== 'boot') await this.migrate('migrate-incoming', 'exec:cat state')
+    if (this.start !== 'boot') await this.loadSnapshot()
     await this.execute('cont')
   }
 
+  /**
+   * Memory and disks are files already, so a snapshot needs only the state of the devices. Despite its name, this command needs
+   * no Xen. `migrate` would abort QEMU, because its thread reads the clock during the recording.
+   */
   async saveSnapshot(): Promise<void> {
-    await this.migrate('migrate', 'exec:cat > state')
+    await this.execute('xen-save-devices-state', { filename: 'state', live: false })
   }
 
-  private async migrate(command: string, uri: string): Promise<void> {
-    await this.execute(command, { uri })
+  private async loadSnapshot(): Promise<void> {
+    await this.execute('migrate-incoming', { uri: 'exec:cat state' })
     for (;;) {
       const { status } = (await this.execute('query-migrate')) as { readonly status?: string }
       if (status === 'completed') return
