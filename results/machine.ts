@@ -1,5 +1,6 @@
 /** What runs and findings record about the deterministic machine (`--cluster vm`). */
 import { z } from 'zod'
+import { countRunsNeeded, ERROR_RATE } from './sequential-test.ts'
 
 const microseconds = z.int().min(0).max(1_000_000)
 
@@ -35,30 +36,44 @@ export const branchesRecord = z.object({
 export type BranchesRecord = z.infer<typeof branchesRecord>
 export type BranchMoment = BranchesRecord['moments'][number]
 
-/** The two neighbouring moments between which the share of violations rises most; undefined if it never rises. */
-export const findSteepestStep = (
-  moments: readonly BranchMoment[],
-): readonly [BranchMoment, BranchMoment] | undefined => {
-  const share = ({ violations, runs }: BranchMoment): number => violations / runs
-  return moments
-    .slice(1)
-    .map((after, at) => [moments[at]!, after] as const)
-    .filter(([before, after]) => share(after) > share(before))
-    .toSorted(([a, b], [c, d]) => share(d) - share(c) - (share(b) - share(a)))[0]
+/** A search asks about so many intervals, and each is a chance to be wrong. */
+const LOOKS = 10
+
+/**
+ * Brackets the moment at which the anomaly became inevitable. At `avoidable`, a branch still escaped it. Between that moment and
+ * `inevitable`, more branches in a row showed it than chance explains. Either is undefined if the branches do not tell.
+ */
+export const bracketDecision = (moments: readonly BranchMoment[]) => {
+  // The last moment is the run itself, which was chosen because it fails.
+  const branches = moments.slice(0, -1)
+  const later = branches.findLastIndex(({ violations, runs }) => violations < runs) + 1
+  const earlier = addUp(branches.slice(0, later))
+  const escapes = { runs: earlier.runs, violations: earlier.runs - earlier.violations }
+  let missing = countRunsNeeded(escapes, ERROR_RATE / LOOKS)
+  const inevitable = branches.slice(later).find(({ runs }) => {
+    missing -= runs
+    return missing <= 0
+  })
+  return { avoidable: branches[later - 1], inevitable, earlier }
 }
 
-/** Says in one sentence when the anomaly became inevitable. */
+const addUp = (moments: readonly BranchMoment[]) => ({
+  violations: moments.reduce((sum, { violations }) => sum + violations, 0),
+  runs: moments.reduce((sum, { runs }) => sum + runs, 0),
+})
+
+/** Says in one or two sentences when the anomaly became inevitable. */
 export const describeBranches = ({ anomaly, moments }: BranchesRecord): string => {
-  const count = ({ violations, runs }: BranchMoment): string => `${violations} of ${runs}`
-  const [before, after] = findSteepestStep(moments) ?? []
-  // The last moment is the run itself.
-  if (before !== undefined && after !== undefined && moments.length > 2)
+  const { avoidable, inevitable, earlier } = bracketDecision(moments)
+  if (avoidable !== undefined && inevitable !== undefined)
     return (
-      `The risk of ${anomaly} rises most between ${before.atS} s and ${after.atS} s: ` +
-      `from ${count(before)} branches to ${count(after)}.`
+      `The anomaly ${anomaly} became inevitable between ${avoidable.atS} s and ${inevitable.atS} s. ` +
+      `Until then, ${earlier.violations} of ${earlier.runs} branches show it; from then on, all do.`
     )
+  if (avoidable !== undefined)
+    return `At ${avoidable.atS} s, a branch still avoided ${anomaly}. A larger --budget finds when it became inevitable.`
   const [first] = moments
-  return first?.atS === 0 && first.runs >= 4 && first.violations === first.runs
-    ? `${count(first)} branches from the start show ${anomaly}: small changes of timing do not prevent it.`
+  return first?.atS === 0 && first.runs >= 4
+    ? `All ${first.runs} branches from the start show ${anomaly}: small changes of timing do not prevent it.`
     : 'The branches show no step yet. A larger --budget plays more of them.'
 }

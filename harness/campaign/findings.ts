@@ -7,11 +7,11 @@
  */
 import type { CampaignFinding } from '../../results/campaign.ts'
 import type { RunRecord } from '../../results/run.ts'
+import { countRunsNeeded, describeAbsence, ERROR_RATE } from '../../results/sequential-test.ts'
 import type { Catalog } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
 import type { KeptRun } from '../hunt/keep.ts'
 import type { Violation } from '../hunt/violation.ts'
-import { countRunsNeeded, describeAbsence, ERROR_RATE } from './sequential-test.ts'
 
 /** The rate of a finding is known well enough after so many repetitions have shown it. Others get at most so many runs for that. */
 const MEASURED = { violations: 10, runs: 500 }

@@ -1,9 +1,9 @@
 /**
  * Finds when a violation became inevitable. A branch repeats the run exactly up to a moment and continues with another
  * disturbance. The share of branches that still show the anomaly rises where the decisive race was lost, so the search
- * keeps halving the interval with the steepest rise.
+ * keeps halving the interval after the last moment from which a branch escaped.
  */
-import { type BranchMoment, findSteepestStep } from '../../results/machine.ts'
+import { type BranchMoment, bracketDecision } from '../../results/machine.ts'
 import { findFirst } from '../hunt/players.ts'
 
 export interface BranchOptions {
@@ -46,9 +46,12 @@ export const exploreBranches = async (options: BranchOptions): Promise<BranchMom
 
 const chooseMoment = (moments: readonly BranchMoment[], endS: number): number | undefined => {
   if (moments.length === 1) return 0
-  const step = findSteepestStep(moments)
-  if (step !== undefined && step[1].atS - step[0].atS > PRECISION_S)
-    return Math.round((step[0].atS + step[1].atS) * 500) / 1000
-  // More branches on both sides show whether the step is chance.
-  return (step ?? moments).find(({ atS, runs }) => atS < endS && runs < MOST_BRANCHES)?.atS
+  const { avoidable, inevitable } = bracketDecision(moments)
+  const later = moments.filter(({ atS }) => atS > (avoidable?.atS ?? -1))
+  const next = later[0]!
+  if (avoidable !== undefined && next.atS - avoidable.atS > PRECISION_S)
+    return Math.round((avoidable.atS + next.atS) * 500) / 1000
+  // More branches show whether all of them failed by chance.
+  const lastS = inevitable?.atS ?? endS
+  return later.find(({ atS, runs }) => atS < lastS && runs < MOST_BRANCHES)?.atS
 }

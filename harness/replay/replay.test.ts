@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { documents } from '../../results/archive/documents.ts'
-import { describeBranches, findSteepestStep } from '../../results/machine.ts'
+import { bracketDecision, describeBranches } from '../../results/machine.ts'
+import { random } from '../random.ts'
 import { commandIn } from '../testing/command.ts'
 import { exploreBranches } from './branches.ts'
 import { findStop, parseStopAt } from './stop-at.ts'
@@ -22,21 +23,46 @@ describe('branches', () => {
       play: async (atS, seed) => shows(atS, seed),
     })
 
-  test('close in on the moment after which all fail', async () => {
-    const [before, after] = findSteepestStep(
-      await explore((atS, seed) => atS > 3.21 || seed % 7 === 0),
-    )!
-    expect([before.atS <= 3.21, after.atS > 3.21, after.atS - before.atS < 0.07]).toEqual([
-      true,
-      true,
-      true,
-    ])
+  // The more branches fail anyway, the more it takes to rule out chance, and the wider the interval gets.
+  test.each([
+    [0, 0.15],
+    [0.15, 0.15],
+    [0.5, 1],
+  ])(
+    'close in on the moment after which all fail, if a share of %d fails before it',
+    async (share, mostS) => {
+      let wrong = 0
+      const widths = []
+      for (let nth = 1; nth <= 1000; nth++) {
+        const chance = random(nth)
+        const decisiveS = 0.5 + 6 * chance.float()
+        const moments = await explore((atS) => atS > decisiveS || chance.float() < share)
+        const { avoidable, inevitable } = bracketDecision(moments)
+        if (avoidable === undefined || inevitable === undefined) continue
+        widths.push(inevitable.atS - avoidable.atS)
+        if (decisiveS < avoidable.atS || decisiveS > inevitable.atS) wrong++
+      }
+      expect(wrong).toBeLessThanOrEqual(10)
+      expect(widths.filter((width) => width < mostS).length).toBeGreaterThanOrEqual(900)
+    },
+  )
+
+  test('name no interval that a few lucky branches suggest', () => {
+    const moments = [
+      { atS: 0, violations: 2, runs: 4 },
+      { atS: 0.15, violations: 2, runs: 4 },
+      { atS: 0.2, violations: 4, runs: 4 },
+      { atS: 1, violations: 1, runs: 1 },
+    ]
+    expect(describeBranches({ version: 1, anomaly: 'lost', moments })).toBe(
+      'At 0.15 s, a branch still avoided lost. A larger --budget finds when it became inevitable.',
+    )
   })
 
   test('end early if the plan alone causes the violation, or if no branch has a verdict', async () => {
     const moments = await explore(() => true)
     expect(describeBranches({ version: 1, anomaly: 'lost', moments })).toMatch(
-      /^12 of 12 branches from the start/,
+      /^All 12 branches from the start/,
     )
     expect(
       describeBranches({ version: 1, anomaly: 'lost', moments: await explore(() => undefined) }),

@@ -10,6 +10,7 @@ import {
 } from 'node:fs'
 import { getPriority, setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
 import { perform, readGuide } from '../testing/guide.ts'
 import { cleanMachineCache, machineCache } from './cache.ts'
@@ -17,6 +18,22 @@ import { cleanMachineCache, machineCache } from './cache.ts'
 const folder = mkdtempSync(join(tmpdir(), 'schism-replay-'))
 process.env.XDG_CACHE_HOME = join(folder, 'cache')
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+/** Replays a finding while signals wake QEMU's main loop all the time, as a busy host does at random moments. */
+const replayUnderSignals = async (finding: string): Promise<string> => {
+  const replaying = execa('node_modules/.bin/schism', ['replay', finding], {
+    ...{ cwd: folder, reject: false, env: { NO_COLOR: '1' } },
+  })
+  let signalling: Promise<unknown> | undefined
+  for await (const line of replaying.iterable({ from: 'stderr' })) {
+    if (!line.endsWith(' main')) continue
+    const { stdout: qemu } = await execa('pgrep', ['-P', String(replaying.pid), 'qemu'])
+    const script = 'select undef, undef, undef, 2e-5 while kill ALRM => $ARGV[0]'
+    signalling = execa('perl', ['-e', script, qemu])
+  }
+  expect(await signalling).toBeDefined()
+  return (await replaying).stdout
+}
 
 test('the guide leads from a violation to the log line, and its finding replays exactly', async () => {
   // The machine does not notice a busy host, but the other tests would notice the machine.
@@ -37,6 +54,8 @@ test('the guide leads from a violation to the log line, and its finding replays 
   expect(read(replay, 'history.jsonl')).toBe(read(finding, 'history.jsonl'))
   expect(read(replay, 'report.html')).toMatch(/npx schism replay \S+ --stop-at event:\d+/)
   expect(JSON.parse(read(finding, 'plan.json')).machine.disturbance.nodes).toHaveLength(3)
+
+  expect(await replayUnderSignals(finding)).toContain('1 of 1 replays gave the recorded history')
 
   expect(cleanMachineCache().filter((path) => path.includes('snapshot-'))).toHaveLength(1)
   expect(readdirSync(machineCache())).toEqual([])
