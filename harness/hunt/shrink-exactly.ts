@@ -29,6 +29,7 @@ export interface ExactOptions {
 const MOST_EPISODES = 2
 /** If the run stays large, the candidates get up to this many disturbances. */
 const MOST_SEEDS = 16
+const RACE_SEEDS = 8
 
 type Step = (found: Violation) => readonly RunRecord[]
 
@@ -47,26 +48,25 @@ export const shrinkExactly = async (
     best = violation
     return violation
   }
-  const attempt = (steps: readonly Step[], seedOffset: number) => {
+  const attempt = (some: readonly Step[], seedOffset: number) => {
     const scripted = toScript(best)
-    const runs = steps.flatMap((step) => step(scripted))
+    const runs = some.flatMap((step) => step(scripted))
     const seeded = runs.map((run) => ({ ...run, seed: run.seed + seedOffset }))
-    const distinct = new Map(seeded.map((run) => [JSON.stringify(run.schedule), run]))
+    const distinct = new Map(seeded.map((run) => [JSON.stringify([run.seed, run.schedule]), run]))
     return findFirst(distinct.values(), threads, isOver, play)
   }
+  const steps = [
+    ...[
+      keepProof(0),
+      isolateRace,
+      keepProof(SMALL.operations),
+      removeLaterCalls,
+      keepProof(32, 128),
+    ],
+    ...[removeEpisodes, disturbRace, removeCalls],
+  ]
   for (let offset = 0; offset < MOST_SEEDS && !isOver(); offset++) {
-    while (
-      await attempt(
-        [
-          keepProof(0),
-          isolateRace,
-          keepProof(SMALL.operations, 32, 128),
-          removeEpisodes,
-          removeCalls,
-        ],
-        offset,
-      )
-    );
+    while (await attempt(steps, offset));
     const { operations, episodes } = measureRun(best)
     if (operations <= SMALL.operations && episodes <= MOST_EPISODES) break
   }
@@ -167,6 +167,25 @@ const isolateRace: Step = (found) => {
       })
       .reverse(),
   )
+}
+
+/** A race may need other delays. Its small runs are quick, and one that shows it ends the search, so they get more seeds first. */
+const disturbRace: Step = (found) => {
+  const isolated = isolateRace(found)
+  if (isolated.length === 0) return []
+  const runs = [...isolated, ...keepProof(SMALL.operations)(found).slice(0, 1)]
+  return Array.from({ length: RACE_SEEDS }, (_, nth) =>
+    runs.map((run) => ({ ...run, seed: run.seed + (nth + 1) * MOST_SEEDS })),
+  ).flat()
+}
+
+/** What is called after the last call of the proof can hardly have caused it. */
+const removeLaterCalls: Step = (found) => {
+  const lastS = Math.max(...provingCalls(found).map(({ at }) => at))
+  const earlier = found.calls.filter(({ at }) => at <= lastS)
+  return earlier.length > 0 && earlier.length < found.calls.length
+    ? [withCalls(found.run, earlier)]
+    : []
 }
 
 /** The list without one half, without one quarter, and so on, for at most `mostParts` parts. */

@@ -200,6 +200,16 @@ export const findBestIssue = (issues: readonly z.core.$ZodIssue[]): Issue => {
   if (issue === undefined) return { path: [], message: 'not valid' }
   if (issue.code !== 'invalid_union' || issue.errors.length === 0)
     return { path: issue.path, message: issue.message }
+  const firsts = issue.errors.map(([first]) => first)
+  const types = firsts.flatMap((one) =>
+    one?.code === 'invalid_type' && one.path.length === 0 ? one.expected : [],
+  )
+  // No branch was meant more than another.
+  if (types.length === firsts.length && issue.message === 'Invalid input')
+    return {
+      path: issue.path,
+      message: firsts[0]!.message.replace(types[0]!, [...new Set(types)].join(' or ')),
+    }
   const [best] = issue.errors
     .filter((branch) => branch.length > 0)
     .map((branch) => ({ count: branch.length, inner: findBestIssue(branch) }))

@@ -117,6 +117,11 @@ describe('a schedule from a file', () => {
   test.each([
     ['no JSON', '{', /plan\.json: not JSON/],
     ['nothing of a schedule', '7', /plan\.json: expected object, found number/],
+    [
+      'no plan',
+      { episodes: [{ at: 1, for: 1, fault: 'kill' }] },
+      /0\.plan: expected string or .* or record, found nothing/,
+    ],
     ['no episodes', {}, /episodes: expected array, found nothing/],
     [
       'a field of the wrong type',
