@@ -132,22 +132,28 @@ const repeat = async (opened: OpenedRun, args: Arguments): Promise<ExitCode> => 
   )
   const { folder, reportText } = results[0]!
   const hasHistory = existsSync(join(recorded.folder, files.history))
-  const differences = results.flatMap(
-    (one) => describeDivergence(opened, hasHistory ? recorded.folder : folder, one) ?? [],
+  // A replay that failed or was interrupted has no history to compare.
+  const ended = results.filter(
+    ({ verdict }) => !['environment', 'interrupted'].includes(verdict.outcome),
   )
-  const identical = results.length - differences.length
+  const differences = ended.flatMap(
+    (one) => describeDivergence(opened, hasHistory ? recorded.folder : ended[0]!.folder, one) ?? [],
+  )
+  const identical = ended.length - differences.length
   const verdicts = results.map(({ verdict }) => verdict)
   if (args.flag('json')) printJson({ folder, results: verdicts, identical })
   else {
     console.log(reportText.text)
-    if (hasHistory || times > 1)
+    if (ended.length > (hasHistory ? 0 : 1))
       console.log(
-        `\n${identical} of ${results.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`,
+        `\n${identical} of ${ended.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`,
       )
     if (differences.length > 0) console.log(differences[0])
   }
   const { code } = combineVerdicts(verdicts, undefined)
-  const isExact = results.every((one) => describeDivergence(opened, folder, one) === undefined)
+  const isExact = ended.every(
+    (one) => describeDivergence(opened, ended[0]!.folder, one) === undefined,
+  )
   if (isExact || signal.aborted) return code
   console.error('schism: the replays differ from each other')
   return exitCodes.environment

@@ -172,7 +172,8 @@ const isolateRace: Step = (found) => {
 /** A race may need other delays. Its small runs are quick, and one that shows it ends the search, so they get more seeds first. */
 const disturbRace: Step = (found) => {
   const isolated = isolateRace(found)
-  if (isolated.length === 0) return []
+  // If a fault is needed, the calls that are close together have probably met by chance.
+  if (isolated.length === 0 || found.run.schedule.episodes.length > 0) return []
   const runs = [...isolated, ...keepProof(SMALL.operations)(found).slice(0, 1)]
   return Array.from({ length: RACE_SEEDS }, (_, nth) =>
     runs.map((run) => ({ ...run, seed: run.seed + (nth + 1) * MOST_SEEDS })),
