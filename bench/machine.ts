@@ -1,6 +1,6 @@
 /**
  * The deterministic machine with three etcd nodes: the time until the first operation, the cost of a busy virtual second, and the
- * speed of minimizing. It uses an empty cache of its own, and takes about ten minutes.
+ * speed of minimizing. It uses an empty cache of its own, and takes three to ten minutes.
  */
 import { join } from 'node:path'
 import { execa } from 'execa'
