@@ -16,7 +16,6 @@ const share = z
     ({ violations, runs }) => violations <= runs,
     'expected at most as many violations as runs',
   )
-export type Share = z.infer<typeof share>
 
 const workerState = z.object({
   id: z.string(),

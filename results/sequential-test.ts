@@ -4,7 +4,11 @@
  * (1945) against the alternative "never", with Fisher's exact test in the place of the likelihood, because the earlier rate is
  * only an estimate: 1 of 9 runs says less than 100 of 900.
  */
-import type { Share } from './campaign.ts'
+
+export interface Share {
+  readonly violations: number
+  readonly runs: number
+}
 
 /** A violation that is still there counts as gone in at most so many tests. */
 export const ERROR_RATE = 0.01

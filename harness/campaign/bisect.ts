@@ -2,8 +2,12 @@
  * Finds the first of a series of builds that shows a finding, by binary search. A finding may show only in some runs, so each
  * build gets the sequential test of `results/sequential-test.ts`: it is bad after one violation, and good after enough runs without one.
  */
-import type { Share } from '../../results/campaign.ts'
-import { countRunsNeeded, describeAbsence, ERROR_RATE } from '../../results/sequential-test.ts'
+import {
+  countRunsNeeded,
+  describeAbsence,
+  ERROR_RATE,
+  type Share,
+} from '../../results/sequential-test.ts'
 
 /** One run of the finding: whether it showed the anomaly, or why it has no verdict. */
 export type Attempt = boolean | { readonly problem: string }
