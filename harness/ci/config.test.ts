@@ -132,7 +132,7 @@ describe('errors are one line', () => {
       'runs.0.system.service: unknown; did you mean "services"?',
     ],
     [{}, 'expected runs or findings'],
-    [{ runs: [{}] }, 'runs.0.system: expected string, found nothing'],
+    [{ runs: [{}] }, 'runs.0.system: expected string or object, found nothing'],
     [
       { runs: [{ ...run, timeLimit: 'soon' }] },
       'runs.0.timeLimit: expected a duration from 1s to 24h, such as 30s or 5m',
