@@ -36,20 +36,20 @@ export const branchesRecord = z.object({
 export type BranchesRecord = z.infer<typeof branchesRecord>
 export type BranchMoment = BranchesRecord['moments'][number]
 
-/** A search asks about so many intervals, and each is a chance to be wrong. */
-const LOOKS = 10
+/** One search tests about this many intervals. They share its error rate. */
+const TESTS_PER_SEARCH = 10
 
 /**
- * Brackets the moment at which the anomaly became inevitable. At `avoidable`, a branch still escaped it. Between that moment and
+ * Finds the interval in which the anomaly became inevitable. At `avoidable`, a branch still escaped it. Between that moment and
  * `inevitable`, more branches in a row showed it than chance explains. Either is undefined if the branches do not tell.
  */
-export const bracketDecision = (moments: readonly BranchMoment[]) => {
+export const findDecisiveInterval = (moments: readonly BranchMoment[]) => {
   // The last moment is the run itself, which was chosen because it fails.
   const branches = moments.slice(0, -1)
   const later = branches.findLastIndex(({ violations, runs }) => violations < runs) + 1
   const earlier = addUp(branches.slice(0, later))
   const escapes = { runs: earlier.runs, violations: earlier.runs - earlier.violations }
-  let missing = countRunsNeeded(escapes, ERROR_RATE / LOOKS)
+  let missing = countRunsNeeded(escapes, ERROR_RATE / TESTS_PER_SEARCH)
   const inevitable = branches.slice(later).find(({ runs }) => {
     missing -= runs
     return missing <= 0
@@ -64,7 +64,7 @@ const addUp = (moments: readonly BranchMoment[]) => ({
 
 /** Says in one or two sentences when the anomaly became inevitable. */
 export const describeBranches = ({ anomaly, moments }: BranchesRecord): string => {
-  const { avoidable, inevitable, earlier } = bracketDecision(moments)
+  const { avoidable, inevitable, earlier } = findDecisiveInterval(moments)
   if (avoidable !== undefined && inevitable !== undefined)
     return (
       `The anomaly ${anomaly} became inevitable between ${avoidable.atS} s and ${inevitable.atS} s. ` +

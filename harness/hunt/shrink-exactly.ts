@@ -56,14 +56,14 @@ export const shrinkExactly = async (
     return findFirst(distinct.values(), threads, isOver, play)
   }
   const steps = [
-    ...[
-      keepProof(0),
-      isolateRace,
-      keepProof(SMALL.operations),
-      removeLaterCalls,
-      keepProof(32, 128),
-    ],
-    ...[removeEpisodes, disturbRace, removeCalls],
+    keepProof(0),
+    isolateRace,
+    keepProof(SMALL.operations),
+    removeLaterCalls,
+    keepProof(32, 128),
+    removeEpisodes,
+    reseedRace,
+    removeCalls,
   ]
   for (let offset = 0; offset < MOST_SEEDS && !isOver(); offset++) {
     while (await attempt(steps, offset));
@@ -169,8 +169,8 @@ const isolateRace: Step = (found) => {
   )
 }
 
-/** A race may need other delays. Its small runs are quick, and one that shows it ends the search, so they get more seeds first. */
-const disturbRace: Step = (found) => {
+/** Tries the small runs of a race with other seeds, and so with other delays. They are quicker than large runs, and gain more. */
+const reseedRace: Step = (found) => {
   const isolated = isolateRace(found)
   // If a fault is needed, the calls that are close together have probably met by chance.
   if (isolated.length === 0 || found.run.schedule.episodes.length > 0) return []
@@ -180,7 +180,7 @@ const disturbRace: Step = (found) => {
   ).flat()
 }
 
-/** What is called after the last call of the proof can hardly have caused it. */
+/** Calls that begin after the last call of the proof rarely cause the violation. */
 const removeLaterCalls: Step = (found) => {
   const lastS = Math.max(...provingCalls(found).map(({ at }) => at))
   const earlier = found.calls.filter(({ at }) => at <= lastS)

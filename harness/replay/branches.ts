@@ -3,7 +3,7 @@
  * disturbance. The share of branches that still show the anomaly rises where the decisive race was lost, so the search
  * keeps halving the interval after the last moment from which a branch escaped.
  */
-import { type BranchMoment, bracketDecision } from '../../results/machine.ts'
+import { type BranchMoment, findDecisiveInterval } from '../../results/machine.ts'
 import { findFirst } from '../hunt/players.ts'
 
 export interface BranchOptions {
@@ -46,7 +46,7 @@ export const exploreBranches = async (options: BranchOptions): Promise<BranchMom
 
 const chooseMoment = (moments: readonly BranchMoment[], endS: number): number | undefined => {
   if (moments.length === 1) return 0
-  const { avoidable, inevitable } = bracketDecision(moments)
+  const { avoidable, inevitable } = findDecisiveInterval(moments)
   const later = moments.filter(({ atS }) => atS > (avoidable?.atS ?? -1))
   const next = later[0]!
   if (avoidable !== undefined && next.atS - avoidable.atS > PRECISION_S)

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { documents } from '../../results/archive/documents.ts'
-import { bracketDecision, describeBranches } from '../../results/machine.ts'
+import { describeBranches, findDecisiveInterval } from '../../results/machine.ts'
 import { random } from '../random.ts'
 import { commandIn } from '../testing/command.ts'
 import { exploreBranches } from './branches.ts'
@@ -37,7 +37,7 @@ describe('branches', () => {
         const chance = random(nth)
         const decisiveS = 0.5 + 6 * chance.float()
         const moments = await explore((atS) => atS > decisiveS || chance.float() < share)
-        const { avoidable, inevitable } = bracketDecision(moments)
+        const { avoidable, inevitable } = findDecisiveInterval(moments)
         if (avoidable === undefined || inevitable === undefined) continue
         widths.push(inevitable.atS - avoidable.atS)
         if (decisiveS < avoidable.atS || decisiveS > inevitable.atS) wrong++

@@ -204,7 +204,7 @@ export const findBestIssue = (issues: readonly z.core.$ZodIssue[]): Issue => {
   const types = firsts.flatMap((one) =>
     one?.code === 'invalid_type' && one.path.length === 0 ? one.expected : [],
   )
-  // No branch was meant more than another.
+  // The value has the wrong type for every branch, so the message lists all their types.
   if (types.length === firsts.length && issue.message === 'Invalid input')
     return {
       path: issue.path,
