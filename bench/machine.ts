@@ -2,7 +2,9 @@
  * The deterministic machine with three etcd nodes: the time until the first operation, the cost of a busy virtual second, and the
  * speed of minimizing. It uses an empty cache of its own, and takes three to ten minutes.
  */
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { execa } from 'execa'
 import { monotonicMs } from '../harness/clock.ts'
 import { withTempFolder } from '../harness/cluster/docker/temp-folder.ts'
@@ -19,16 +21,19 @@ await withTempFolder(async (folder) => {
       reject: false,
       env: { XDG_CACHE_HOME: folder, NO_COLOR: '1' },
     })
-  /** Ends the run when its clients begin. */
+  /** Ends the run when its history contains the first operation. */
   const measureStartS = async (): Promise<number> => {
+    rmSync(store, { recursive: true, force: true })
     const begun = monotonicMs()
     const running = schism(ETCD)
-    let tookS = Number.NaN
-    for await (const line of running.iterable({ from: 'stderr' }))
-      if (line.endsWith(' main')) {
-        tookS = (monotonicMs() - begun) / 1000
-        running.kill('SIGINT')
-      }
+    const history = join(store, 'latest/history.jsonl')
+    while (!(existsSync(history) && readFileSync(history, 'utf8').includes('"invoke"'))) {
+      if (running.exitCode !== null) throw new Error((await running).stderr)
+      await setTimeout(20)
+    }
+    const tookS = (monotonicMs() - begun) / 1000
+    running.kill('SIGINT')
+    await running
     return tookS
   }
   const coldS = await measureStartS()

@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { stripVTControlCharacters } from 'node:util'
 import type { Options } from 'yargs'
-import { junit } from '../../results/ci/junit.ts'
 import type { CaseRecord } from '../../results/ci/record.ts'
 import { attempt } from '../../results/store.ts'
 import { wallTime } from '../clock.ts'
@@ -32,7 +31,8 @@ export class JUnitFile {
   }
 
   /** @throws StoreError if the file can no longer be written */
-  write(cases: readonly CaseRecord[], code: ExitCode): void {
+  async write(cases: readonly CaseRecord[], code: ExitCode): Promise<void> {
+    const { junit } = await import('../../results/ci/junit.ts')
     const startedAt = this.startedAt.toISOString()
     const tookMs = wallTime().getTime() - this.startedAt.getTime()
     const host = hostname()

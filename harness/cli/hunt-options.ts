@@ -122,7 +122,7 @@ export const withHunter = async (
     files,
   })
   return withQueueOption(args, describeSession, async (coordinator) => {
-    if (!coordinator && (cluster === 'docker' || cluster === 'vm')) await requireEngine()
+    if (!coordinator && cluster === 'docker') await requireEngine()
     const [begun, allMs] = [monotonicMs(), limitMs ?? defaults.budgetMs]
     coordinator?.withdrawAfter(allMs)
     const ofAll = cluster === 'docker' ? await coordinator?.awaitAbilities(signal) : undefined

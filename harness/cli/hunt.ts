@@ -69,7 +69,7 @@ async function huntForBugs(args: Arguments, signal: AbortSignal): Promise<ExitCo
       const { violation } = hunted
       const kept = violation && (await hunter.minimize(hunted, violation, opened.shrinkMs))
       const { code, message } = settleHunt(hunted, kept, { seeds, expect, signal })
-      file?.write([recordHunt(hunted, kept, { target, expect, code })], code)
+      await file?.write([recordHunt(hunted, kept, { target, expect, code })], code)
       if (args.flag('json')) console.log(JSON.stringify(toJsonDocument(hunted, kept), null, 2))
       else {
         if (kept !== undefined) console.log(`${kept.reportText.text}\n`)

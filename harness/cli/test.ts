@@ -118,7 +118,7 @@ const printResults = async (
   const verdicts = results.map(({ verdict }) => verdict)
   const { code, message } = combineVerdicts(verdicts, expect)
   const cases = results.map((one) => recordRun(one, expect, code))
-  file?.write(cases, code)
+  await file?.write(cases, code)
   const repeated = results.length === 1 ? undefined : countViolations(verdicts)
   const worst = Math.max(
     0,

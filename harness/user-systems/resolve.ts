@@ -7,7 +7,7 @@ import type { RunRecord } from '../../results/run.ts'
 import { type Catalog, find, findPlugInFile, namesOf } from '../catalog.ts'
 import { type Environment, realEnvironment } from '../cluster/cluster.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
-import { requireEngine } from '../cluster/docker/require-engine.ts'
+import { requireEngine, requireLocalEngine } from '../cluster/docker/require-engine.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { UsageError } from '../errors.ts'
 import { loadUserFile, looksLikeFile } from '../judge/user-file.ts'
@@ -16,7 +16,7 @@ import { settleAll } from '../promises.ts'
 import type { RemoteEnvironment } from '../run/run.ts'
 import type { SystemSource } from '../vm/guest-program.ts'
 import { type MachineOptions, machineEnvironment } from '../vm/machine.ts'
-import { type ComposeSystem, composeSystem } from './compose-system.ts'
+import type { ComposeSystem } from './compose-system.ts'
 import { type HostsSystem, hostsSystem } from './hosts-system.ts'
 import type { OwnCluster } from './own-cluster.ts'
 import { type ProgramSystem, programSystem } from './program-system.ts'
@@ -67,6 +67,7 @@ export const resolveSystem = async (
   }
   if (typeof given !== 'string') {
     const { compose, envFiles = [] } = given
+    const { composeSystem } = await import('./compose-system.ts')
     const { name, system, ...more } = composeSystem(
       { ...given, compose: compose.map(at), envFiles: envFiles.map(at) },
       catalog,
@@ -107,7 +108,7 @@ export const createMachine = async (
     )
   const [environment] = await settleAll([
     machineEnvironment(source, options),
-    requireEngine(),
+    requireLocalEngine(),
   ] as const)
   return environment
 }

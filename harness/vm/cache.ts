@@ -65,14 +65,18 @@ export const ensureEntry = async (
   return folder
 }
 
-/** A lock is a link whose target names its process. */
-const isLocked = (folder: string): boolean => {
+/** A lock is a link whose target names its process. Empty if there is no lock. */
+const readOwner = (folder: string): string => {
   let owner = ''
   failuresOf(() => {
     owner = readlinkSync(`${folder}.lock`)
   })
-  return isAlive(owner)
+  return owner
 }
+
+/** Each process has a folder of its own. If two take over a dead one's lock at the same instant, they only do the work twice. */
+const unfinishedFolder = (folder: string, owner: string): string =>
+  `${folder}.${owner.replace(':', '-')}`
 
 const tryLock = (folder: string): boolean => {
   try {
@@ -84,30 +88,32 @@ const tryLock = (folder: string): boolean => {
       throw new EnvironmentError(
         `cannot write to ${machineCache()} (${messageOf(error)}): set XDG_CACHE_HOME to another folder`,
       )
-    if (!isLocked(folder)) removeUnfinished(folder)
+    const owner = readOwner(folder)
+    if (!isAlive(owner)) removeUnfinished(folder, owner)
     return false
   }
 }
 
-const removeUnfinished = (folder: string): void => {
-  for (const ending of ['partial', 'lock'])
-    rmSync(`${folder}.${ending}`, { recursive: true, force: true })
+const removeUnfinished = (folder: string, owner: string): void => {
+  rmSync(unfinishedFolder(folder, owner), { recursive: true, force: true })
+  if (readOwner(folder) === owner) rmSync(`${folder}.lock`, { force: true })
 }
 
 const makeEntry = async (folder: string, make: (folder: string) => Promise<void>) => {
+  const unfinished = unfinishedFolder(folder, ownController())
   try {
     if (existsSync(folder)) return
     removeLeastUsed()
     requireSpace()
-    mkdirSync(`${folder}.partial`)
-    await make(`${folder}.partial`).catch((error: unknown) => {
+    mkdirSync(unfinished)
+    await make(unfinished).catch((error: unknown) => {
       requireSpace(NEEDED_BYTES / 100)
       throw error
     })
-    renameSync(`${folder}.partial`, folder)
+    if (!existsSync(folder)) renameSync(unfinished, folder)
     removeLeastUsed()
   } finally {
-    removeUnfinished(folder)
+    removeUnfinished(folder, ownController())
   }
 }
 
@@ -141,7 +147,7 @@ const removeLeastUsed = (): void => {
 export const cleanMachineCache = (): readonly string[] => {
   const root = machineCache()
   const unused = (existsSync(root) ? readdirSync(root) : [])
-    .filter((name) => !isLocked(join(root, name.split('.')[0]!)))
+    .filter((name) => !isAlive(readOwner(join(root, name.split('.')[0]!))))
     .map((name) => join(root, name))
   for (const path of unused) rmSync(path, { recursive: true, force: true })
   return unused

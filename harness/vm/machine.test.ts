@@ -111,11 +111,21 @@ describe('the cache', () => {
   })
 
   test('keeps nothing of a failed entry, nor of one that a dead process began', async () => {
-    mkdirSync(join(machineCache(), 'a.partial'), { recursive: true })
+    mkdirSync(join(machineCache(), 'a.999999999-1'), { recursive: true })
     symlinkSync('999999999:1', join(machineCache(), 'a.lock'))
     const fail = (into: string) => fill(into).then(() => Promise.reject(new Error('no')))
     await expect(ensureEntry('a', waiting, fail)).rejects.toThrow('no')
     expect(readdirSync(machineCache())).toEqual([])
+  })
+
+  test('keeps the entry of another process that took the same lock and was faster', async () => {
+    const entry = join(machineCache(), 'a')
+    await ensureEntry('a', waiting, async (into) => {
+      mkdirSync(entry)
+      writeFileSync(join(entry, 'theirs'), '')
+      await fill(into)
+    })
+    expect(readdirSync(machineCache(), { recursive: true })).toEqual(['a', 'a/theirs'])
   })
 
   test('removes the entries that were used longest ago', async () => {

@@ -1,6 +1,8 @@
 /** Checks that this machine can run containers, before anything starts. */
 import { EnvironmentError } from '../../errors.ts'
 import { dockerCluster } from './docker.ts'
+import { describeEngine, openEngine } from './engine.ts'
+import { refuseRemote } from './support.ts'
 
 /** The reason why no cluster can run here; undefined if one can. */
 export const missing = async (): Promise<string | undefined> =>
@@ -11,3 +13,7 @@ export const requireEngine = async (): Promise<void> => {
   const reason = await missing()
   if (reason !== undefined) throw new EnvironmentError(reason)
 }
+
+/** For work that injects no faults here, such as making images. Starts no container. @throws EnvironmentError with the fix */
+export const requireLocalEngine = async (): Promise<void> =>
+  refuseRemote(await describeEngine(openEngine()))

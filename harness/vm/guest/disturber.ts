@@ -1,5 +1,5 @@
 /** Applies the disturbance of a run inside the machine. disturb.pl does the part that needs real-time priority. */
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -26,7 +26,13 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
   const child = spawn('chrt', ['-f', '50', 'perl', program, ...words.map(String)], {
     stdio: ['pipe', 'inherit', 'inherit'],
   })
-  // Lets Perl start before the snapshot.
+  // With real-time priority, tc has set the delays before this process goes on.
+  const tc = spawn('chrt', ['-f', '50', 'tc', '-batch', '-'], {
+    stdio: ['pipe', 'inherit', 'inherit'],
+  }).on('exit', () => {
+    throw new Error('cannot delay the links of the nodes')
+  })
+  // Lets both start before the snapshot.
   await setTimeout(50)
   return {
     resumeNodes: async (disturbance) => {
@@ -35,7 +41,7 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
       const rules = planned.map(
         ({ device, delayUs }) => `qdisc add dev ${device} root netem delay ${delayUs}us\n`,
       )
-      execFileSync('tc', ['-batch', '-'], { input: rules.join('') })
+      tc.stdin.write(rules.join(''))
       for (const { freezer, waitUs } of planned) {
         await setTimeout(waitUs / 1000)
         writeFileSync(freezer, '0')

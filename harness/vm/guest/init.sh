@@ -33,7 +33,7 @@ node -e 0
 hold
 tar -xmf /dev/disk0
 
-# Under emulation, compiling optimized code costs more than it saves in a short run.
+# Under emulation, compiling optimized code costs more than it saves in a short run. All functions are parsed before the snapshot.
 NO_COLOR=1 UV_THREADPOOL_SIZE=1 node --expose-gc --single-threaded --no-opt --no-sparkplug --no-flush-bytecode --liftoff-only \
-  --min-semi-space-size=16 --no-memory-reducer /schism/guest.mjs
+  --no-lazy --min-semi-space-size=16 --no-memory-reducer /schism/guest.mjs
 busybox poweroff -f

@@ -75,6 +75,8 @@ export const startGuestCluster = async (
   // Loads the programs and kernel modules that most runs need.
   await cluster.network!.probe()
   await cluster.primaries()
+  // Only the first call does any work.
+  await cluster.traffic!.clear('hold')
   return cluster
 }
 

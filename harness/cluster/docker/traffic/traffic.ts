@@ -122,14 +122,24 @@ const oneAtATimeOn = ({ members }: Ends) => {
 
 const shapeByQueue = (agentOf: AgentOf, ends: Ends) => {
   const inTurn = oneAtATimeOn(ends)
+  // Every partition clears "hold" several times, and that takes longer than all its other work. An earlier process may have
+  // set a kind, so only one that this process has cleared is known to be absent.
+  const cleared = new Set<string>()
   const clear = (kind: Queued['kind'], member: NetworkMember) =>
-    inTurn(member, () => clearQueue(agentOf, member, kind))
+    inTurn(member, async () => {
+      if (cleared.has(`${member.name} ${kind}`)) return
+      await clearQueue(agentOf, member, kind)
+      cleared.add(`${member.name} ${kind}`)
+    })
+  const set = (queued: Queued, member: NetworkMember, there: readonly Place[]) =>
+    inTurn(member, () => {
+      cleared.delete(`${member.name} ${queued.kind}`)
+      return setQueue(agentOf, member, there, queued)
+    })
   return {
     set: (links: readonly Link[], queued: Queued) =>
       onEach(ends, arrivalsOf(links, ends), (member, there) =>
-        there.length === 0
-          ? clear(queued.kind, member)
-          : inTurn(member, () => setQueue(agentOf, member, there, queued)),
+        there.length === 0 ? clear(queued.kind, member) : set(queued, member, there),
       ),
     clear: (kind: Queued['kind']) => onEach(ends, [], (member) => clear(kind, member)),
     counts: async (kind: Queued['kind']): Promise<readonly ShapingCount[]> => {
