@@ -103,6 +103,16 @@ test('a run without a verdict says what to do about it, a violation where it sta
   expect(report(set, { placement })).toMatch(/\nlevel {6}keeps sequential; breaks linearizable/)
 })
 
+test('the headline says that the promise was kept if only a stronger level was broken', () => {
+  const run = { ...set.run, claim: { model: 'sequential', says: '' } } as const
+  const headline = (strongest: string, weakestBroken: string) =>
+    report({ ...set, run }, { placement: { strongest, weakestBroken, anomalies: [] } })
+      .split('\n\n')[0]!
+      .replaceAll(/\s+/g, ' ')
+  expect(headline('sequential', 'linearizable')).toMatch(/only sequential, which it kept\)$/)
+  expect(headline('causal', 'sequential')).toMatch(/\(promised: sequential\)$/)
+})
+
 test('changes of leader are unknown where the system does not report its leader', () => {
   const events = [...register.history].filter(
     ({ value }) => (value as { kind?: string } | null)?.kind !== 'primaries',

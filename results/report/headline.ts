@@ -20,8 +20,8 @@ export const headline = (findings: Findings): Headline => {
   const problem = line(verdict.problems[0] ?? verdict.reason ?? 'no reason recorded')
   switch (verdict.outcome) {
     case 'violation': {
-      const promise = run === undefined ? '' : ` (promised: ${line(run.claim.model, 60)})`
-      return { word: 'VIOLATION', tone: 'bad', sentence: describeViolation(findings) + promise }
+      const sentence = describeViolation(findings) + describePromise(findings)
+      return { word: 'VIOLATION', tone: 'bad', sentence }
     }
     case 'valid':
       return { word: 'VALID', tone: 'good', sentence: describeValid(findings) }
@@ -40,6 +40,15 @@ export const headline = (findings: Findings): Headline => {
     case 'interrupted':
       return { word: 'INTERRUPTED', tone: 'unsure', sentence: describeInterrupted(findings) }
   }
+}
+
+/** A workload may check more than the vendor promises. Then the headline must not read as if the promise were broken. */
+const describePromise = ({ run, verdict: { placement } }: Findings): string => {
+  if (run === undefined) return ''
+  const model = line(run.claim.model, 60)
+  const isKept =
+    placement?.strongest.split(', ').includes(model) && placement.weakestBroken !== 'none'
+  return isKept ? ` (promised: only ${model}, which it kept)` : ` (promised: ${model})`
 }
 
 const describeInterrupted = (findings: Findings): string => {

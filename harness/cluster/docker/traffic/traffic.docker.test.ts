@@ -191,6 +191,8 @@ describe('shaped links', () => {
   })
 
   it('hold packets and let all go in order', async () => {
+    // The second clear must not rely on this one.
+    await traffic().clear('hold')
     await measured('hold', () => traffic().shape(shaped, { kind: 'hold' }))
     const waiting = traffic().echo([shaped[0]!], { count: 20, waitMs: 30_000 })
     await expect
