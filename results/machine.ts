@@ -8,12 +8,15 @@ const microseconds = z.int().min(0).max(1_000_000)
 const disturbance = z.strictObject({
   /** The seed of the run. Under another seed, a new disturbance is drawn. */
   seed: z.int(),
-  /** The nodes resume from the snapshot in this order, each after a wait. Packets to a node take `delayUs` longer. */
+  /** The nodes resume from the snapshot in this order, each after a wait. Packets from other nodes take `delayUs` longer to reach it. */
   nodes: z.array(z.strictObject({ name: z.string(), waitUs: microseconds, delayUs: microseconds })),
   /** The longest of the processor's pauses, which come about 50 times a second. */
   pauseUs: microseconds,
 })
 export type Disturbance = z.infer<typeof disturbance>
+
+/** The longest delay that a seed draws for a link; µs. A replica then lags by more than a client's round trip. */
+export const MOST_DELAY_US = 20_000
 
 export const machinePlan = z.strictObject({
   /** What the cluster is prepared for. It stays when faults are removed, so that all variants of a run share a snapshot. */

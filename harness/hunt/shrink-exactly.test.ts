@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
+import { MOST_DELAY_US } from '../../results/machine.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { loadCatalog } from '../catalog.ts'
 import { planRun } from '../run/plan.ts'
+import { chooseDisturbance } from '../vm/job.ts'
 import { withCalls } from './reductions.ts'
 import { shrinkExactly } from './shrink-exactly.ts'
 import type { Violation } from './violation.ts'
@@ -56,4 +58,31 @@ test('drops the calls after the proof within a few runs', async () => {
 test('tries other seeds for a race before it spends its runs on large candidates', async () => {
   const shows = (values: readonly unknown[], seed: number) => values.length === 200 || seed !== 1
   expect((await minimize(0.005, 10, shows)).length).toBeLessThanOrEqual(10)
+})
+
+test('makes a replica lag on purpose if a stale read came from a busy run', async () => {
+  const calls = Array.from({ length: 200 }, (_, nth) => ({
+    ...{ at: nth / 100, thread: nth % 10, key: 0 },
+    ...(nth % 2 === 0 ? { f: 'write', value: nth } : { f: 'read', value: null }),
+  }))
+  const machine = { abilities: [], disturbance: chooseDisturbance(planned) }
+  const toViolation = (run: RunRecord, ops: readonly number[]) =>
+    ({
+      ...{ run, executed: [], proof: { anomaly: { ops } } },
+      calls: run.schedule.calls!.map((call, index) => ({ ...call, index })),
+    }) as unknown as Violation
+  // n2 leads, so only n3 can miss a write at n1.
+  const play = async (run: RunRecord) => {
+    const { delayUs } = chooseDisturbance(run).nodes.find(({ name }) => name === 'n3')!
+    const all = run.schedule.calls!
+    const write = all.findIndex(({ f }) => f === 'write')
+    const read = all.findIndex(
+      ({ f, thread }, nth) => f === 'read' && thread % 3 === 2 && nth > write,
+    )
+    const isStale = delayUs === MOST_DELAY_US && write !== -1 && read !== -1
+    return isStale ? toViolation(run, [write, read]) : undefined
+  }
+  const found = toViolation({ ...withCalls(planned, calls), machine }, [40, 41])
+  const { run } = await shrinkExactly(found, { threads: 1, isOver: () => false, play })
+  expect(run.schedule.calls!.map(({ f }) => f)).toEqual(['write', 'read'])
 })

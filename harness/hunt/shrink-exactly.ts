@@ -3,10 +3,14 @@
  * at a time, and the boldest come first: they are the quickest to run and gain the most.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { MOST_DELAY_US } from '../../results/machine.ts'
 import type { RunRecord } from '../../results/run.ts'
+import { placeClient } from '../../results/run-spec.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
+import { round } from '../schedule/times.ts'
 import { findFirst } from './players.ts'
 import {
+  findProofCalls,
   findSetUp,
   replaceTriggers,
   shorterFaults,
@@ -57,6 +61,7 @@ export const shrinkExactly = async (
   }
   const steps = [
     keepProof(0),
+    chaseWrite,
     isolateRace,
     keepProof(SMALL.operations),
     removeLaterCalls,
@@ -75,7 +80,8 @@ export const shrinkExactly = async (
 }
 
 /** Whether a run has the faults of another one and some of its calls. If that one was valid, this one is not worth playing. */
-const isPartOf = ({ seed, schedule }: RunRecord, other: RunRecord): boolean => {
+const isPartOf = ({ seed, schedule, machine }: RunRecord, other: RunRecord): boolean => {
+  if (!isDeepStrictEqual(machine?.disturbance, other.machine?.disturbance)) return false
   if (seed !== other.seed || !isDeepStrictEqual(schedule.episodes, other.schedule.episodes))
     return false
   const calls = new Set(other.schedule.calls!.map((call) => JSON.stringify(call)))
@@ -105,15 +111,12 @@ const toScript = (found: Violation): Violation => {
   return { ...found, calls, run: withCalls(timed, calls) }
 }
 
-const provingCalls = ({ calls, proof }: Violation): readonly PlannedCall[] =>
-  calls.filter(({ index }) => proof.anomaly.ops.includes(index))
-
 /** Keeps the calls of the proof, filled up to a size with others near them; first with the faults of that time only, then with all. */
 const keepProof =
   (...sizes: readonly number[]): Step =>
   (found) => {
     const { run, calls } = found
-    const all = provingCalls(found)
+    const all = findProofCalls(found)
     const proving = all.length > SMALL.operations ? all.slice(-SMALL.operations / 2) : all
     const distance = ({ at, key }: PlannedCall): number =>
       Math.min(...proving.map((one) => Math.abs(one.at - at) * (one.key === key ? 1 : 10)))
@@ -142,7 +145,7 @@ const APART_S = 0.1
  */
 const isolateRace: Step = (found) => {
   const { run, calls } = found
-  const proving = provingCalls(found)
+  const proving = findProofCalls(found)
   if (calls.length <= SMALL.operations || proving.length > SMALL.operations - 2) return []
   const read = calls.find(({ f }) => f === 'read')
   return [0, 1].flatMap((kept) =>
@@ -169,6 +172,46 @@ const isolateRace: Step = (found) => {
   )
 }
 
+/** A client that has its connection needs less than this for a write; s. */
+const WRITE_S = 0.04
+
+/**
+ * Without faults, a stale read needs a replica that lags, which in a busy run happens by chance. These variants give one node the
+ * longest delay on purpose, repeat the last write of the proof elsewhere, and then read at that node again and again.
+ */
+const chaseWrite: Step = (found) => {
+  const { run, calls } = found
+  const proving = findProofCalls(found)
+  const [read, write] = [proving.at(-1), proving.findLast(({ f }) => f === 'write')]
+  const { machine, members, placement, concurrency, schedule } = run
+  const disturbance = machine?.disturbance
+  if (calls.length <= SMALL.operations || schedule.episodes.length > 0) return []
+  if (!machine || !disturbance || read?.f !== 'read' || write === undefined) return []
+  const serving = members.filter(({ serves }) => serves)
+  const nodeOf = (thread: number) => serving[placeClient(thread, placement, serving.length)]!.name
+  const threads = Array.from({ length: concurrency }, (_, thread) => thread)
+  const readers = new Map(threads.map((thread) => [nodeOf(thread), thread]))
+  readers.delete(nodeOf(write.thread))
+  return [...readers].map(([lagging, thread]) => {
+    const polls = SMALL.operations - 3
+    const at = 5 * APART_S
+    const chased = withCalls(run, [
+      { ...read, thread: write.thread, at: 0 },
+      { ...read, thread, at: 0 },
+      { ...write, at },
+      ...Array.from({ length: polls }, (_, nth) => ({
+        ...{ ...read, thread },
+        at: round(at + (WRITE_S * (nth + 1)) / polls),
+      })),
+    ])
+    const nodes = disturbance.nodes.map((node) => ({
+      ...node,
+      delayUs: node.name === lagging ? MOST_DELAY_US : 0,
+    }))
+    return { ...chased, machine: { ...machine, disturbance: { ...disturbance, nodes } } }
+  })
+}
+
 /** Tries the small runs of a race with other seeds, and so with other delays. They are quicker than large runs, and gain more. */
 const reseedRace: Step = (found) => {
   const isolated = isolateRace(found)
@@ -182,7 +225,7 @@ const reseedRace: Step = (found) => {
 
 /** Calls that begin after the last call of the proof rarely cause the violation. */
 const removeLaterCalls: Step = (found) => {
-  const lastS = Math.max(...provingCalls(found).map(({ at }) => at))
+  const lastS = Math.max(...findProofCalls(found).map(({ at }) => at))
   const earlier = found.calls.filter(({ at }) => at <= lastS)
   return earlier.length > 0 && earlier.length < found.calls.length
     ? [withCalls(found.run, earlier)]
@@ -204,7 +247,7 @@ const removeEpisodes: Step = ({ run }) =>
 /** A small proof needs all of its calls, so only others are removed. */
 const removeCalls: Step = (found) => {
   const { run, calls } = found
-  const proving = provingCalls(found)
+  const proving = findProofCalls(found)
   const needed = proving.length <= 3 ? proving : []
   const others = calls.filter((call) => !needed.includes(call))
   return withoutParts(others, calls.length > SMALL.operations ? 8 : 4)

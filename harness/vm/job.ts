@@ -1,10 +1,10 @@
 /** Turns the plan of a run into the bytes that the machine reads. Any byte changes its timing, so they are canonical. */
-import type { Disturbance } from '../../results/machine.ts'
+import { type Disturbance, MOST_DELAY_US } from '../../results/machine.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { random } from '../random.ts'
 
 /** Large enough to reorder messages and timers, and too small for any timeout; µs. */
-const MOST = { waitUs: 20_000, delayUs: 1000, pauseUs: 4000 }
+const MOST = { waitUs: 20_000, delayUs: MOST_DELAY_US, pauseUs: 4000 }
 
 /** The disturbance that the plan records, or a new one if the plan has another seed or other nodes by now. */
 export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Disturbance => {
@@ -16,10 +16,11 @@ export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Distur
   const recorded = machine?.disturbance
   if (recorded?.seed === seed && namesOf(recorded.nodes) === namesOf(members)) return recorded
   const chance = random(seed).fork('disturbance')
-  const draw = (most: number): number => Math.round(most * chance.float() ** 2)
+  const draw = (most: number, power = 2): number => Math.round(most * chance.float() ** power)
+  // Half of the links stay below 0.3 ms, and one in five is above 5 ms. disturb.pl draws those of a branch in the same way.
   const nodes = chance
     .shuffle(members)
-    .map(({ name }) => ({ name, waitUs: draw(MOST.waitUs), delayUs: draw(MOST.delayUs) }))
+    .map(({ name }) => ({ name, waitUs: draw(MOST.waitUs), delayUs: draw(MOST.delayUs, 6) }))
   return { seed, nodes, pauseUs: draw(MOST.pauseUs) }
 }
 

@@ -136,6 +136,10 @@ class MachineRun implements RunExecutor {
         image: imageNames.join(', '),
         'image digest': inputs.images!,
         qemu: inputs.qemu!,
+        'delay of packets from other nodes': this.run
+          .machine!.disturbance!.nodes.map(({ name, delayUs }) => `${name} ${delayUs / 1000} ms`)
+          .toSorted()
+          .join(', '),
       })
     } else if ('executed' in message) {
       this.executed = message.executed

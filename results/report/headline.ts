@@ -16,7 +16,7 @@ export interface Headline {
 }
 
 export const headline = (findings: Findings): Headline => {
-  const { run, verdict } = findings
+  const { verdict } = findings
   const problem = line(verdict.problems[0] ?? verdict.reason ?? 'no reason recorded')
   switch (verdict.outcome) {
     case 'violation': {

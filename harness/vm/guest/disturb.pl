@@ -39,7 +39,7 @@ sub stop_and_open_shell {
 
 sub change_delays {
   open my $tc, '|-', 'tc', '-batch', '-' or die "cannot run tc: $!";
-  printf $tc "qdisc change dev %s root netem delay %dus\n", $_, 1000 * rand() ** 2 for @devices;
+  printf $tc "qdisc change dev %s parent 1:2 netem delay %dus\n", $_, 20_000 * rand() ** 6 for @devices;
   close $tc;
 }
 

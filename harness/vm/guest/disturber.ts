@@ -1,6 +1,7 @@
 /** Applies the disturbance of a run inside the machine. disturb.pl does the part that needs real-time priority. */
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { Disturbance } from '../../../results/machine.ts'
@@ -32,6 +33,7 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
   }).on('exit', () => {
     throw new Error('cannot delay the links of the nodes')
   })
+  for (const { device } of nodes) tc.stdin.write(separateClients(device))
   // Lets both start before the snapshot.
   await setTimeout(50)
   return {
@@ -39,7 +41,7 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
       const planned = disturbance.nodes.map((one) => ({ ...one, ...findNode(nodes, one.name) }))
       for (const { freezer } of planned) writeFileSync(freezer, '1')
       const rules = planned.map(
-        ({ device, delayUs }) => `qdisc add dev ${device} root netem delay ${delayUs}us\n`,
+        ({ device, delayUs }) => `qdisc add dev ${device} parent 1:2 netem delay ${delayUs}us\n`,
       )
       tc.stdin.write(rules.join(''))
       for (const { freezer, waitUs } of planned) {
@@ -52,6 +54,21 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
     stopMachine: () => void child.kill('SIGUSR1'),
   }
 }
+
+/**
+ * Sends the packets of clients to class 1:1 of a link, and those of other nodes to 1:2, which gets the delay. If both were delayed
+ * alike, a read could never overtake the write that it misses.
+ */
+const separateClients = (device: string): string =>
+  [
+    `qdisc add dev ${device} root handle 1: prio bands 2 priomap${' 1'.repeat(16)}\n`,
+    ...Object.values(networkInterfaces())
+      .flatMap((addresses = []) => addresses.filter(({ family }) => family === 'IPv4'))
+      .map(
+        ({ address }) =>
+          `filter add dev ${device} parent 1: protocol ip u32 match ip src ${address} flowid 1:1\n`,
+      ),
+  ].join('')
 
 /** Finds a node's freezer, and the bridge's end of its link. Faults use the other end. */
 const locateNode = async (name: string) => {

@@ -13,7 +13,7 @@ hostname machine
 ulimit -n 524288
 echo '127.0.0.1 localhost machine' >/etc/hosts
 # Loaded now, so that no fault waits for them.
-modprobe -a bridge veth loop nf_tables nft_numgen nft_reject_inet sch_netem tcp_diag
+modprobe -a bridge veth loop nf_tables nft_numgen nft_reject_inet sch_netem sch_prio cls_u32 tcp_diag
 
 # Go's runtime sleeps for 20 µs at a time, and every wake-up is costly to emulate. Timers may be this late, ns.
 echo 500000 >/proc/self/timerslack_ns
