@@ -54,9 +54,9 @@ export const shrinkExactly = async (
   }
   const attempt = (some: readonly Step[], seedOffset: number) => {
     const scripted = toScript(best)
-    const runs = some.flatMap((step) => step(scripted))
-    const seeded = runs.map((run) => ({ ...run, seed: run.seed + seedOffset }))
-    const distinct = new Map(seeded.map((run) => [JSON.stringify([run.seed, run.schedule]), run]))
+    const seeded = { ...scripted, run: { ...scripted.run, seed: scripted.run.seed + seedOffset } }
+    const runs = some.flatMap((step) => step(seeded))
+    const distinct = new Map(runs.map((run) => [JSON.stringify([run.seed, run.schedule]), run]))
     return findFirst(distinct.values(), threads, isOver, play)
   }
   const steps = [
@@ -208,7 +208,10 @@ const chaseWrite: Step = (found) => {
       ...node,
       delayUs: node.name === lagging ? MOST_DELAY_US : 0,
     }))
-    return { ...chased, machine: { ...machine, disturbance: { ...disturbance, nodes } } }
+    return {
+      ...chased,
+      machine: { ...machine, disturbance: { ...disturbance, seed: run.seed, nodes } },
+    }
   })
 }
 

@@ -7,11 +7,13 @@ import {
   realpathSync,
   rmSync,
   symlinkSync,
+  writeFileSync,
 } from 'node:fs'
 import { getPriority, setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
+import { MOST_DELAY_US } from '../../results/machine.ts'
 import { perform, readGuide } from '../testing/guide.ts'
 import { cleanMachineCache, machineCache } from './cache.ts'
 
@@ -56,6 +58,27 @@ test('the guide leads from a violation to the log line, and its finding replays 
   expect(JSON.parse(read(finding, 'plan.json')).machine.disturbance.nodes).toHaveLength(3)
 
   expect(await replayUnderSignals(finding)).toContain('1 of 1 replays gave the recorded history')
+
+  // Longer delays between the nodes than that of the fault must not falsify its evidence.
+  const plan = JSON.parse(read(finding, 'plan.json'))
+  for (const node of plan.machine.disturbance.nodes) node.delayUs = MOST_DELAY_US
+  plan.schedule = {
+    episodes: [
+      {
+        at: 0.1,
+        for: 0.5,
+        fault: 'slow',
+        plan: { links: [{ from: 'n1', to: 'n2' }], ms: 20, jitterMs: 0, distribution: 'uniform' },
+      },
+    ],
+    calls: plan.schedule.calls.slice(0, 1),
+  }
+  writeFileSync(join(folder, 'slow.json'), JSON.stringify(plan))
+  const slow = await execa('node_modules/.bin/schism', ['test', 'etcd', '--plan', 'slow.json'], {
+    cwd: folder,
+    reject: false,
+  })
+  expect(slow.stdout).toContain('1 of 1 fault installed (slow)')
 
   expect(cleanMachineCache().filter((path) => path.includes('snapshot-'))).toHaveLength(1)
   expect(readdirSync(machineCache())).toEqual([])

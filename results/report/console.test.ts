@@ -103,13 +103,15 @@ test('a run without a verdict says what to do about it, a violation where it sta
   expect(report(set, { placement })).toMatch(/\nlevel {6}keeps sequential; breaks linearizable/)
 })
 
-test('the headline says that the promise was kept if only a stronger level was broken', () => {
+test('the headline says so if only a stronger level than the promised one was broken', () => {
   const run = { ...set.run, claim: { model: 'sequential', says: '' } } as const
   const headline = (strongest: string, weakestBroken: string) =>
     report({ ...set, run }, { placement: { strongest, weakestBroken, anomalies: [] } })
       .split('\n\n')[0]!
       .replaceAll(/\s+/g, ' ')
-  expect(headline('sequential', 'linearizable')).toMatch(/only sequential, which it kept\)$/)
+  expect(headline('sequential', 'linearizable')).toMatch(
+    /the history is sequential, but not linearizable\)$/,
+  )
   expect(headline('causal', 'sequential')).toMatch(/\(promised: sequential\)$/)
 })
 

@@ -42,13 +42,17 @@ export const headline = (findings: Findings): Headline => {
   }
 }
 
-/** A workload may check more than the vendor promises. Then the headline must not read as if the promise were broken. */
+/**
+ * A workload may check a stronger level than the promised one, and the headline must not hide that. It does not say that the promise
+ * was kept: the vendor may promise more than a level, such as no loss of acknowledged writes.
+ */
 const describePromise = ({ run, verdict: { placement } }: Findings): string => {
   if (run === undefined) return ''
   const model = line(run.claim.model, 60)
-  const isKept =
-    placement?.strongest.split(', ').includes(model) && placement.weakestBroken !== 'none'
-  return isKept ? ` (promised: only ${model}, which it kept)` : ` (promised: ${model})`
+  const { strongest = '', weakestBroken = 'none' } = placement ?? {}
+  return strongest.split(', ').includes(model) && weakestBroken !== 'none'
+    ? ` (promised: ${model}; the history is ${model}, but not ${line(weakestBroken)})`
+    : ` (promised: ${model})`
 }
 
 const describeInterrupted = (findings: Findings): string => {

@@ -8,6 +8,7 @@ import type { Disturbance } from '../../../results/machine.ts'
 import { type Clock, kernelTimeNs } from '../../clock.ts'
 import { findNode, type RunningCluster } from '../../cluster/cluster.ts'
 import { openEngine } from '../../cluster/docker/engine.ts'
+import { probePort } from '../../cluster/docker/nft.ts'
 import { containerName } from '../../cluster/docker/node.ts'
 import { GUEST_RUN_ID, mailboxLayout } from '../protocol.ts'
 
@@ -33,9 +34,9 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
   }).on('exit', () => {
     throw new Error('cannot delay the links of the nodes')
   })
-  for (const { device } of nodes) tc.stdin.write(separateClients(device))
+  for (const { device } of nodes) tc.stdin.write(separateTraffic(device))
   // Lets both start before the snapshot.
-  await setTimeout(50)
+  await setTimeout(200)
   return {
     resumeNodes: async (disturbance) => {
       const planned = disturbance.nodes.map((one) => ({ ...one, ...findNode(nodes, one.name) }))
@@ -56,19 +57,25 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
 }
 
 /**
- * Sends the packets of clients to class 1:1 of a link, and those of other nodes to 1:2, which gets the delay. If both were delayed
- * alike, a read could never overtake the write that it misses.
+ * Sends the traffic between nodes to class 1:2 of a link, which gets the delay, and the rest to 1:1. If clients were delayed alike,
+ * a read could never overtake the write that it misses. Delayed echoes and probes would falsify the evidence of faults.
  */
-const separateClients = (device: string): string =>
-  [
+const separateTraffic = (device: string): string => {
+  const clients = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses)
+  const undelayed = [
+    ...clients.map(({ family, address }) =>
+      family === 'IPv4' ? `ip u32 match ip src ${address}` : `ipv6 u32 match ip6 src ${address}`,
+    ),
+    ...['ip u32 match ip protocol 1 0xff', 'ipv6 u32 match ip6 protocol 58 0xff'],
+    `ip u32 match ip dport ${probePort} 0xffff`,
+    `ipv6 u32 match ip6 dport ${probePort} 0xffff`,
+    'arp u32 match u32 0 0',
+  ]
+  return [
     `qdisc add dev ${device} root handle 1: prio bands 2 priomap${' 1'.repeat(16)}\n`,
-    ...Object.values(networkInterfaces())
-      .flatMap((addresses = []) => addresses.filter(({ family }) => family === 'IPv4'))
-      .map(
-        ({ address }) =>
-          `filter add dev ${device} parent 1: protocol ip u32 match ip src ${address} flowid 1:1\n`,
-      ),
+    ...undelayed.map((rule) => `filter add dev ${device} parent 1: protocol ${rule} flowid 1:1\n`),
   ].join('')
+}
 
 /** Finds a node's freezer, and the bridge's end of its link. Faults use the other end. */
 const locateNode = async (name: string) => {
