@@ -44,7 +44,7 @@ export const ciCommand: Command = {
     ),
     seed: valueOption('first seed of entries that give only a number of seeds (default: 1)'),
     cluster: valueOption(
-      'where to run entries that do not say it: docker, sim, or auto (Docker if available)',
+      'where to run entries that do not say it: docker, sim, vm, or auto (Docker if available)',
       { choices: ['docker', 'sim', 'vm', 'auto'] },
     ),
     queue: queueOption,

@@ -171,7 +171,10 @@ const lookInside = async (
   const gdbPort = args.whole('gdb', 1, 65_535)
   const playFirst = async (): Promise<ExitCode> => {
     printLine('playing the run once, to find that instant')
-    return lookInside(opened, stop, args, command, (await playToEnd(opened)).folder)
+    return withTempFolder(async (store) => {
+      const { folder } = await playToEnd({ ...opened, store })
+      return lookInside(opened, stop, args, command, folder)
+    })
   }
   if (!existsSync(join(known, 'log' in stop ? files.logs : files.history))) return playFirst()
   const { says, ...requests } = findStop(stop, known)

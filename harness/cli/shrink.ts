@@ -75,7 +75,10 @@ export const shrinkRun = async (
   const begun = monotonicMs()
   const isOver = (): boolean => signal.aborted || monotonicMs() - begun > budgetMs
   const isExact = run.cluster === 'vm' || run.cluster === 'sim'
-  if (!isExact) printLine(`searching the machine for ${proof.anomaly.type}`)
+  if (!isExact)
+    printLine(
+      `searching the machine for another ${proof.anomaly.type}; in containers: ${proof.anomaly.summary}`,
+    )
   const first = isExact
     ? violation
     : await findFirst(listNearbyRuns(violation), threads, isOver, (one) =>

@@ -33,6 +33,7 @@ export const describeCoverage = (hunted: HuntResult): readonly string[] => {
   const more = pairs.length > PAIRS ? ` and ${pairs.length - PAIRS} more pairs` : ''
   return [
     `coverage: ${operations} operations, leader changes: ${changes}`,
+    `workloads: ${formatCounts(sumCounts(trials.map(({ workload }) => ({ [workload]: 1 }))))}`,
     ...(faults.length === 0 ? [] : [`faults: ${formatCounts(faults)}`]),
     ...(pairs.length === 0
       ? []

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { History, type HistoryEvent } from '../../checkers/history/history.ts'
 import { loadCatalog } from '../catalog.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
+import { supportedWorkloads } from '../run/plan.ts'
 import { Guide, listSituations } from './guide.ts'
 import type { HuntTarget } from './trial.ts'
 
@@ -27,6 +28,15 @@ test('a hunt in containers draws only faults that the machine supports', () => {
   expect([...new Set(needs)].toSorted()).toEqual(['partition', 'processes', 'reset'])
   expect(new Set(runs.map(({ workload }) => workload)).size).toBeGreaterThan(3)
   expect(runs.filter(({ derivedFrom }) => derivedFrom !== undefined)).toEqual([])
+})
+
+test('a hunt in the machine plays every workload before it repeats one, the usual one first', () => {
+  const containers = { ...target.containers!, isMachine: true as const }
+  const guide = new Guide({ ...target, containers }, catalog)
+  const all = supportedWorkloads(catalog.systems.get('etcd')!, catalog)
+  const played = all.map((_, seed) => guide.planNext(seed).workload)
+  expect(played[0]).toBe('register')
+  expect(played.toSorted()).toEqual(all.toSorted())
 })
 
 test.each([...catalog.systems].filter(([, { program }]) => !program).map(([name]) => name))(

@@ -9,11 +9,11 @@ import type { LogLine } from '../../results/report/log-excerpt.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { type RunSpec, runSpec } from '../../results/run-spec.ts'
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
-import type { Catalog } from '../catalog.ts'
+import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { Random } from '../plugin/random.ts'
 import { random } from '../random.ts'
-import { planRun } from '../run/plan.ts'
+import { findDefaultWorkload, planRun, supportedWorkloads } from '../run/plan.ts'
 import { Situations } from '../run/situations.ts'
 import { round } from '../schedule/times.ts'
 import { withoutConflicts } from './schedules.ts'
@@ -24,6 +24,7 @@ export class Guide {
   private readonly parents: RunRecord[] = []
   private readonly seen = new Set<string>()
   private planned = 0
+  private drawn = 0
 
   constructor(
     private readonly target: HuntTarget,
@@ -36,8 +37,18 @@ export class Guide {
     const parent = isVaried ? random(seed).fork('parent').pick(this.parents) : undefined
     return (
       (parent && varyFaults(parent, seed, this.target, this.catalog)) ??
-      drawTrial(this.target, seed, this.catalog)
+      drawTrial(this.chooseWorkload(), seed, this.catalog)
     )
+  }
+
+  /** The machine plays too few runs to leave the workload to chance. They take turns, beginning with that of `schism test`. */
+  private chooseWorkload(): HuntTarget {
+    const { target, catalog } = this
+    if (!target.containers?.isMachine || target.workload !== undefined) return target
+    const system = find('system', catalog.systems, target.system)
+    const first = findDefaultWorkload(target.system, system, catalog)
+    const turns = [...new Set([first, ...supportedWorkloads(system, catalog)])]
+    return { ...target, workload: turns[this.drawn++ % turns.length]! }
   }
 
   /** Remembers a run if it showed new situations, and returns those. */

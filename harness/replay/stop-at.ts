@@ -72,7 +72,7 @@ export const findStop = (stop: StopAt, folder: string): Requests & { readonly sa
     .toSorted((a, b) => a.at! - b.at!)
   if (first === undefined)
     throw new UsageError(
-      `--stop-at log:${stop.log.source}: no line in ${logs} matches after the cluster was ready`,
+      `--stop-at log:${stop.log.source}: no line of the nodes' logs matches after the cluster was ready`,
     )
   const stopNs = first.at! + LOG_MARGIN_NS
   return { stopNs, says: `${inSeconds(stopNs)}, after ${first.node} printed: ${first.text}` }

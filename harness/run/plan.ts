@@ -141,7 +141,7 @@ const makeSchedule = (request: TestRequest, catalog: Catalog, topology: Topology
 }
 
 /** The first workload for the first data type that the system lists. */
-const findDefaultWorkload = (name: string, system: System, catalog: Catalog): string => {
+export const findDefaultWorkload = (name: string, system: System, catalog: Catalog): string => {
   const types = Object.keys(system.clients)
   const [workload] = types.flatMap((type) =>
     [...catalog.workloads].flatMap(([workload, { client }]) => (client === type ? [workload] : [])),

@@ -27,10 +27,11 @@ export const describeVerdict = ({
 }: CaseRecord): readonly string[] => [says, proofFaults, expected].filter((part) => part !== '')
 
 /** What was found when the same schedule was played again; empty where it was not. */
-export const describeRepeats = ({ again }: CaseRecord): string => {
+export const describeRepeats = ({ again, cluster }: CaseRecord): string => {
   if (again === undefined || again.runs === 0) return ''
   const [low, high] = again.interval.map((share) => `${Math.round(100 * share)} %`)
-  return `again in ${again.violations} of ${again.runs} runs of the same schedule (95 % interval: ${low} to ${high})`
+  const seeds = cluster === 'sim' || cluster === 'vm' ? ' with other seeds' : ''
+  return `again in ${again.violations} of ${again.runs} runs of the same schedule${seeds} (95 % interval: ${low} to ${high})`
 }
 
 /** Text of at most so many bytes of UTF-8; says that it was cut. */

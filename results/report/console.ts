@@ -130,8 +130,9 @@ const describeRun = (run: RunRecord): string => {
   const { system, systemVersion, workload, faults, nodes, seed, startedAt } = run
   const what = `${line(system, 60)} ${line(systemVersion, 60)} with ${line(workload, 60)}`
   const broken = faults.length === 0 ? 'no faults' : `faults: ${line(faults.join(', '), 200)}`
+  const place = run.cluster === 'vm' ? ' in the deterministic machine' : ''
   const begun = line(startedAt.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'), 40)
-  return `${what}, ${counted(nodes, 'node')}, seed ${seed}, begun ${begun}; ${broken}`
+  return `${what}, ${counted(nodes, 'node')}${place}, seed ${seed}, begun ${begun}; ${broken}`
 }
 
 const proofLines = (found: Proof): readonly string[] => {
