@@ -41,7 +41,7 @@ export class Guide {
     )
   }
 
-  /** The machine plays too few runs to leave the workload to chance. They take turns, beginning with that of `schism test`. */
+  /** The machine plays too few runs to leave the workload to chance. Workloads take turns, the default one first. */
   private chooseWorkload(): HuntTarget {
     const { target, catalog } = this
     if (!target.containers?.isMachine || target.workload !== undefined) return target

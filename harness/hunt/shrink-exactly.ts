@@ -172,7 +172,7 @@ const isolateRace: Step = (found) => {
   )
 }
 
-/** A client that has its connection needs less than this for a write; s. */
+/** The longest that a write usually takes on an open connection; s. */
 const WRITE_S = 0.04
 
 /**

@@ -74,7 +74,7 @@ const readOwner = (folder: string): string => {
   return owner
 }
 
-/** Each process has a folder of its own. If two take over a dead one's lock at the same instant, they only do the work twice. */
+/** Each process fills its own folder. So two processes that take over the same stale lock cannot remove each other's work. */
 const unfinishedFolder = (folder: string, owner: string): string =>
   `${folder}.${owner.replace(':', '-')}`
 

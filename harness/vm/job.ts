@@ -17,7 +17,7 @@ export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Distur
   if (recorded?.seed === seed && namesOf(recorded.nodes) === namesOf(members)) return recorded
   const chance = random(seed).fork('disturbance')
   const draw = (most: number, power = 2): number => Math.round(most * chance.float() ** power)
-  // Half of the links stay below 0.3 ms, and one in five is above 5 ms. disturb.pl draws those of a branch in the same way.
+  // Half of the links stay below 0.3 ms, and one in five is above 5 ms. disturb.pl draws the delays of a branch in the same way.
   const nodes = chance
     .shuffle(members)
     .map(({ name }) => ({ name, waitUs: draw(MOST.waitUs), delayUs: draw(MOST.delayUs, 6) }))

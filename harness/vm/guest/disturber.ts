@@ -35,7 +35,7 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
     throw new Error('cannot delay the links of the nodes')
   })
   for (const { device } of nodes) tc.stdin.write(separateTraffic(device))
-  // Lets both start before the snapshot.
+  // Lets Perl and tc start before the snapshot.
   await setTimeout(200)
   return {
     resumeNodes: async (disturbance) => {

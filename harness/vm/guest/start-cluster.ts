@@ -75,7 +75,7 @@ export const startGuestCluster = async (
   // Loads the programs and kernel modules that most runs need.
   await cluster.network!.probe()
   await cluster.primaries()
-  // Only the first call does any work.
+  // The first clear is slow and later ones are free, so it belongs before the snapshot.
   await cluster.traffic!.clear('hold')
   return cluster
 }
