@@ -8,7 +8,7 @@ const microseconds = z.int().min(0).max(1_000_000)
 const disturbance = z.strictObject({
   /** The seed of the run. Under another seed, a new disturbance is drawn. */
   seed: z.int(),
-  /** The nodes resume from the snapshot in this order, each after a wait. `delayUs` delays the packets that a node gets from other nodes. */
+  /** The nodes resume from the snapshot in this order, each after a wait. `delayUs` delays the packets from other nodes. */
   nodes: z.array(z.strictObject({ name: z.string(), waitUs: microseconds, delayUs: microseconds })),
   /** The longest of the processor's pauses, which come about 50 times a second. */
   pauseUs: microseconds,
