@@ -9,6 +9,7 @@ import { joinFrames } from '../cluster/docker/logs.ts'
 import { removeLabelled } from '../cluster/docker/remove.ts'
 import { EnvironmentError, messageOf } from '../errors.ts'
 import { digestOf, ensureEntry, type Waiting } from './cache.ts'
+import { HOLD_ADDRESS } from './qemu.ts'
 
 /** The machine's own system. Debian 13 has Node 20, so nothing in the machine comes from the host. */
 export const machineImage = {
@@ -43,7 +44,8 @@ export const ensureDisk = async (
   const script = readOwn('make-disk.sh')
   const sources = kind === 'machine' ? ['boot.sh', 'hold.s'] : []
   const texts = sources.map((file) => readOwn(`guest/${file}`))
-  const name = `disk-${digestOf(image.id, machine.id, script, ...texts)}`
+  const address = HOLD_ADDRESS.toString(16)
+  const name = `disk-${digestOf(image.id, machine.id, script, address, ...texts)}`
   const folder = await ensureEntry(name, waiting, async (into) => {
     waiting.progress(`image ${image.name}: making a disk of it`)
     for (const [nth, file] of sources.entries()) writeFileSync(join(into, file), texts[nth]!)
@@ -53,7 +55,11 @@ export const ensureDisk = async (
     const abortSignal = waiting.signal
     await attempt(`make a disk of ${image.name}`, async () => {
       const maker = await engine.createContainer({
-        ...{ ...common, Image: machine.id, Cmd: ['sh', '-c', script, 'sh', `${uid}:${gid}`, kind] },
+        ...{
+          ...common,
+          Image: machine.id,
+          Cmd: ['sh', '-c', script, 'sh', `${uid}:${gid}`, kind, address],
+        },
         HostConfig: {
           Mounts: [{ Type: 'bind', Source: into, Target: '/out' }],
           LogConfig: { Type: 'json-file', Config: {} },

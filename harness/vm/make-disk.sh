@@ -1,10 +1,12 @@
 # Turns the files of an image, in /mnt, into the read-only file system /out/disk. Runs in a container of the machine's image.
 # Every byte that the machine reads changes its timing, so what differs between two builds of one image is removed first.
-# Arguments: the owner of the results, and "machine" for this container's own files. Then /out contains boot.sh and hold.s.
+# Arguments: the owner of the results; "machine" for this container's own files (then /out contains boot.sh and hold.s); and
+# the address of the program hold.
 set -eu
 export LC_ALL=C
 owner=$1
 kind=$2
+hold_address=$3
 time=1700000000
 
 make_boot_files() {
@@ -19,7 +21,7 @@ make_boot_files() {
   find "$modules" -name '*.ko' -exec strip -g -R .BTF {} +
   depmod "$version"
   as -o /tmp/hold.o /out/hold.s
-  ld -s -o usr/bin/hold /tmp/hold.o
+  ld -s -Ttext="$hold_address" -o usr/bin/hold /tmp/hold.o
 
   mkdir -p /tmp/initrd/modules
   cp usr/bin/busybox /tmp/initrd/
@@ -50,7 +52,7 @@ if [ -f etc/shadow ]; then sed -i -E 's/^([^:]*:[^:]*):[0-9]+:/\1:19000:/' etc/s
 if [ "$kind" = image ]; then find . ! -name '*.py' -exec touch -h -d "@$time" {} +; fi
 
 mkfs.erofs --quiet -T "$time" "$@" -U 00000000-0000-0000-0000-000000000001 -E noinline_data /out/disk "$PWD"
-b2sum -l 64 /out/disk | cut -c 1-16 >/out/digest
+cat /out/disk $(ls /out/kernel /out/initrd /out/bios 2>/dev/null) | b2sum -l 64 | cut -c 1-16 >/out/digest
 # A sparse file. Disks of the same size can replace each other in a booted machine.
 truncate -s %4G /out/disk
 chown "$owner" /out/*

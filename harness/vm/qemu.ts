@@ -48,13 +48,16 @@ const kernelOptions = [
  */
 const CLOCK = 'shift=0,sleep=off,rr=record,rrfile=/dev/null'
 
+/** Where the machine's program `hold` starts. No other program has code there. */
+export const HOLD_ADDRESS = 0x5000_0000_0000
+
 /** The arguments that are the same for all machines. */
 export const hardware: readonly string[] = [
   ...['-accel', 'tcg,thread=single,tb-size=512', '-icount', CLOCK, '-seed', '1'],
   ...['-rtc', 'base=2027-01-01T00:00:00,clock=vm', '-cpu', `${CPU_MODEL},enforce`, '-smp', '1'],
   ...['-machine', 'pc-i440fx-7.2,nvdimm=on,memory-backend=ram,smm=off,vmport=off'],
   ...['-m', `${MEMORY_BYTES}B,slots=32,maxmem=128G`, '-nodefaults', '-no-user-config'],
-  ...['-display', 'none', '-no-reboot', '-device', 'pvpanic', '-action', 'panic=pause'],
+  ...['-display', 'none', '-no-reboot'],
   ...['-append', kernelOptions.join(' ')],
 ]
 
@@ -117,6 +120,7 @@ const listArguments = ({ disks }: MachineFiles, start: Start): readonly string[]
     ...['-serial', 'file:/proc/self/fd/4'],
     // Not `-serial`, whose input would wait in the queue of the recording.
     ...['-chardev', 'socket,id=shell,fd=5', '-device', 'isa-serial,chardev=shell,index=1'],
+    ...(start === 'resume' ? [] : ['-chardev', 'socket,id=stub,fd=6', '-gdb', 'chardev:stub']),
     // The state of the devices is saved without these two sections.
     ...['-global', 'migration.send-configuration=off', '-machine', 'suppress-vmdesc=on'],
     ...['-qmp', 'stdio', '-S', ...(start === 'boot' ? [] : ['-incoming', 'defer'])],
@@ -134,6 +138,7 @@ export class Qemu {
   state: 'running' | 'held' | 'ended' = 'running'
   /** The serial line of the shell. */
   readonly shell: Duplex
+  private readonly stub: Duplex
   private readonly child: ChildProcess
   private readonly ended: Promise<void>
   private readonly waiting: ((answer: QmpMessage) => void)[] = []
@@ -152,18 +157,19 @@ export class Qemu {
       {
         cwd: files.folder,
         detached: true,
-        stdio: ['pipe', 'pipe', 'pipe', mailbox.file, mailbox.console, 'pipe'],
+        stdio: ['pipe', 'pipe', 'pipe', mailbox.file, mailbox.console, 'pipe', 'pipe'],
       },
     )
     // Linux schedules a detached process as a group of its own, which would undo `nice schism …`.
     if (getPriority() > 0)
       failuresOf(() => writeFileSync(`/proc/${this.child.pid}/autogroup`, `${getPriority()}`))
     this.shell = this.child.stdio.at(5) as Duplex
+    this.stub = this.child.stdio.at(6) as Duplex
     const addError = (text: unknown): void => {
       this.errors += String(text)
     }
     this.child.on('error', addError).stderr!.on('data', addError)
-    for (const stream of [this.child.stdin!, this.shell]) stream.on('error', () => {})
+    for (const stream of [this.child.stdin!, this.shell, this.stub]) stream.on('error', () => {})
     createInterface(this.child.stdout!).on('line', (line) => {
       // A killed QEMU may leave half a line.
       failuresOf(() => this.handleMessage(JSON.parse(line)))
@@ -174,7 +180,7 @@ export class Qemu {
   }
 
   private handleMessage(message: QmpMessage): void {
-    if (message.event === 'GUEST_PANICKED') this.state = 'held'
+    if (message.event === 'STOP' && this.start !== 'resume') this.state = 'held'
     if ('return' in message || 'error' in message) this.waiting.shift()?.(message)
   }
 
@@ -192,7 +198,28 @@ export class Qemu {
   async run(): Promise<void> {
     await this.execute('qmp_capabilities')
     if (this.start !== 'boot') await this.loadSnapshot()
+    if (this.start !== 'resume') await this.breakAtHold()
     await this.execute('cont')
+  }
+
+  /**
+   * Sets a breakpoint through QEMU's debugger stub (packet `Z1` of gdb's remote protocol). When QEMU sees a stopped processor in
+   * a running machine, it skips to the next timer. After a breakpoint that happens exactly once. After a device has asked for
+   * the stop (pvpanic), two threads race for it, and snapshots of the same inputs differed by that skip.
+   */
+  private async breakAtHold(): Promise<void> {
+    // The booted machine continues at the second instruction, so only the next call of `hold` reaches the first.
+    const packet = `Z1,${(HOLD_ADDRESS + (this.start === 'boot' ? 1 : 0)).toString(16)},1`
+    const checksum = Buffer.from(packet).reduce((sum, byte) => sum + byte, 0)
+    this.stub.write(`$${packet}#${Buffer.of(checksum).toString('hex')}`)
+    let answer = ''
+    for await (const chunk of this.stub.iterator({ destroyOnReturn: false })) {
+      answer += chunk
+      if (answer.includes('$OK#')) return
+      if (answer.includes('#')) throw new EnvironmentError(`QEMU refused a breakpoint: ${answer}`)
+    }
+    await this.ended
+    throw this.explainEnd()
   }
 
   /**
