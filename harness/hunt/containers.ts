@@ -59,6 +59,7 @@ export interface ContainerMinimizeOptions {
   readonly shrinkMs: number
   /** Findings folder to which to add this finding, if any. */
   readonly findings: string | undefined
+  readonly printLine: (line: string) => void
   readonly signal: AbortSignal
 }
 
@@ -85,12 +86,13 @@ export const minimizeExactly = async (
   first: Violation,
   options: ContainerMinimizeOptions,
 ): Promise<KeptRun> => {
-  const { players, shrinkMs, findings, signal } = options
+  const { players, shrinkMs, findings, printLine, signal } = options
   const begun = monotonicMs()
+  const isLate = (): boolean => monotonicMs() - begun >= shrinkMs
   let hasFailed = false
   const smallest = await shrinkExactly(first, {
     threads: players.threads,
-    isOver: () => hasFailed || signal.aborted || monotonicMs() - begun >= shrinkMs,
+    isOver: () => hasFailed || signal.aborted || isLate(),
     play: (run) =>
       playVariant(run, first.proof.anomaly.type, options).catch((error: unknown) => {
         if (!(error instanceof EnvironmentError)) throw error
@@ -101,7 +103,10 @@ export const minimizeExactly = async (
   })
   players.removeCandidatesExcept(smallest)
   const found = { hunted, first, smallest, shrinkMs: monotonicMs() - begun }
-  return keepStored(found, players.resultOf(smallest), findings)
+  const kept = keepStored(found, players.resultOf(smallest), findings)
+  if (isLate())
+    printLine(`the time for minimizing (--shrink) is over; "schism shrink ${kept.folder}" goes on`)
+  return kept
 }
 
 /** Minimizes a violation and saves the smallest run. An interrupt ends this; what was found by then is saved. */

@@ -11,6 +11,7 @@ import {
 } from 'node:fs'
 import { getPriority, setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
 import { MOST_DELAY_US } from '../../results/machine.ts'
@@ -21,19 +22,31 @@ const folder = mkdtempSync(join(tmpdir(), 'schism-replay-'))
 process.env.XDG_CACHE_HOME = join(folder, 'cache')
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-/** Replays a finding while signals wake QEMU's main loop all the time, as a busy host does at random moments. */
+/** Waits until QEMU handles SIGALRM (bit 13 of its mask), which would end it before. */
+const SIGNAL_UNTIL_END = `
+  my $qemu = shift;
+  while (open my $status, '<', "/proc/$qemu/status") { last if grep { /^SigBlk:.*(....)$/ && hex($1) & 1 << 13 } <$status> }
+  select undef, undef, undef, 2e-5 while kill ALRM => $qemu`
+
+/** Makes a new snapshot and replays a finding, while signals wake QEMU's main loop all the time, as a busy host does at random. */
 const replayUnderSignals = async (finding: string): Promise<string> => {
+  for (const entry of readdirSync(machineCache()))
+    if (/^(booted|snapshot)-/.test(entry)) rmSync(join(machineCache(), entry), { recursive: true })
   const replaying = execa('node_modules/.bin/schism', ['replay', finding], {
     ...{ cwd: folder, reject: false, env: { NO_COLOR: '1' } },
   })
-  let signalling: Promise<unknown> | undefined
-  for await (const line of replaying.iterable({ from: 'stderr' })) {
-    if (!line.endsWith(' main')) continue
-    const { stdout: qemu } = await execa('pgrep', ['-P', String(replaying.pid), 'qemu'])
-    const script = 'select undef, undef, undef, 2e-5 while kill ALRM => $ARGV[0]'
-    signalling = execa('perl', ['-e', script, qemu])
+  const signalled = new Set<string>()
+  while (replaying.exitCode === null && replaying.signalCode === null) {
+    await setTimeout(100)
+    const found = await execa('pgrep', ['-P', `${replaying.pid}`, '-f', 'icount'], {
+      reject: false,
+    })
+    if (found.failed) continue
+    signalled.add(found.stdout)
+    await execa('perl', ['-e', SIGNAL_UNTIL_END, found.stdout])
   }
-  expect(await signalling).toBeDefined()
+  // The boot, the start of the cluster, and the run.
+  expect(signalled.size).toBe(3)
   return (await replaying).stdout
 }
 
