@@ -15,7 +15,7 @@ import {
   symlinkSync,
   utimesSync,
 } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import bytes from 'bytes'
 import { foldersOf } from '../../results/finding.ts'
@@ -27,6 +27,8 @@ import { EnvironmentError, failuresOf, messageOf, UsageError } from '../errors.t
 const USUAL_LIMIT = '10GB'
 /** Free space that making an entry may need, bytes. */
 const NEEDED_BYTES = 2 * 2 ** 30
+/** With less free space, the disk counts as full; bytes. */
+const FULL_BYTES = 20 * 2 ** 20
 /** An entry that was used this recently may belong to a run that is about to start; ms. */
 const IN_USE_MS = 600_000
 
@@ -38,6 +40,9 @@ export const digestOf = (...parts: readonly (string | Buffer)[]): string =>
     .digest('hex')
     .slice(0, 16)
 
+/** Fills an empty folder. The signal also aborts when the disk is full, because some programs then wait forever. */
+type MakeEntry = (folder: string, signal: AbortSignal) => Promise<void>
+
 export interface Waiting {
   readonly progress: (line: string) => void
   readonly signal: AbortSignal
@@ -45,17 +50,16 @@ export interface Waiting {
 
 /**
  * Returns the folder of an entry. Makes it if it is missing, or waits for another run that makes it.
- * @param make fills an empty folder
  * @throws EnvironmentError if the disk is full or the folder cannot be written
  */
 export const ensureEntry = async (
   name: string,
   { progress, signal }: Waiting,
-  make: (folder: string) => Promise<void>,
+  make: MakeEntry,
 ): Promise<string> => {
   const folder = join(machineCache(), name)
   for (let turn = 0; !existsSync(folder); turn++) {
-    if (tryLock(folder)) await makeEntry(folder, make)
+    if (tryLock(folder)) await makeEntry(folder, make, signal)
     else {
       if (turn === 20) progress('waiting for another run that prepares the same machine')
       await setTimeout(250, undefined, { signal })
@@ -88,8 +92,7 @@ const tryLock = (folder: string): boolean => {
       throw new EnvironmentError(
         `cannot write to ${machineCache()} (${messageOf(error)}): set XDG_CACHE_HOME to another folder`,
       )
-    const owner = readOwner(folder)
-    if (!isAlive(owner)) removeUnfinished(folder, owner)
+    removeIfAbandoned(folder)
     return false
   }
 }
@@ -99,20 +102,39 @@ const removeUnfinished = (folder: string, owner: string): void => {
   if (readOwner(folder) === owner) rmSync(`${folder}.lock`, { force: true })
 }
 
-const makeEntry = async (folder: string, make: (folder: string) => Promise<void>) => {
+/** Removes what killed processes began. */
+const removeAbandoned = (): void => {
+  for (const lock of readdirSync(machineCache()).filter((name) => name.endsWith('.lock')))
+    removeIfAbandoned(join(machineCache(), basename(lock, '.lock')))
+}
+
+const removeIfAbandoned = (folder: string): void => {
+  const owner = readOwner(folder)
+  if (!isAlive(owner)) removeUnfinished(folder, owner)
+}
+
+const makeEntry = async (folder: string, make: MakeEntry, signal: AbortSignal) => {
   const unfinished = unfinishedFolder(folder, ownController())
+  const full = new AbortController()
+  const checkSpace = (): void => {
+    for (const problem of failuresOf(() => requireSpace(FULL_BYTES)))
+      full.abort(new EnvironmentError(problem))
+  }
+  const watch = setInterval(checkSpace, 500)
   try {
     if (existsSync(folder)) return
+    removeAbandoned()
     removeLeastUsed()
     requireSpace()
     mkdirSync(unfinished)
-    await make(unfinished).catch((error: unknown) => {
-      requireSpace(NEEDED_BYTES / 100)
-      throw error
+    await make(unfinished, AbortSignal.any([signal, full.signal])).catch((error: unknown) => {
+      checkSpace()
+      throw full.signal.reason ?? error
     })
     if (!existsSync(folder)) renameSync(unfinished, folder)
     removeLeastUsed()
   } finally {
+    clearInterval(watch)
     removeUnfinished(folder, ownController())
   }
 }

@@ -1,6 +1,5 @@
 /** Turns container images into read-only disks of the machine. A container does the work, so it needs no privileges. */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { userInfo } from 'node:os'
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { PreparedImage } from '../cluster/docker/build.ts'
 import { attempt, type Engine } from '../cluster/docker/engine.ts'
@@ -33,6 +32,14 @@ export interface Disk {
 
 const readOwn = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8')
 
+/** The file stays the user's, and the container can write it even if its root is another user of the host (rootless Docker). */
+const mountEmptyFile = (folder: string, file: string) => {
+  const path = join(folder, file)
+  writeFileSync(path, '')
+  chmodSync(path, 0o666)
+  return { Type: 'bind', Source: path, Target: `/out/${file}` } as const
+}
+
 /** @param machine the machine's own image @throws EnvironmentError */
 export const ensureDisk = async (
   engine: Engine,
@@ -42,26 +49,26 @@ export const ensureDisk = async (
 ): Promise<Disk> => {
   const kind = image.id === machine.id ? 'machine' : 'image'
   const script = readOwn('make-disk.sh')
-  const sources = kind === 'machine' ? ['boot.sh', 'hold.s'] : []
-  const texts = sources.map((file) => readOwn(`guest/${file}`))
-  const address = HOLD_ADDRESS.toString(16)
-  const name = `disk-${digestOf(image.id, machine.id, script, address, ...texts)}`
-  const folder = await ensureEntry(name, waiting, async (into) => {
+  const variables = [
+    `KIND=${kind}`,
+    `BOOT_SCRIPT=${readOwn('guest/boot.sh')}`,
+    `HOLD_SOURCE=${readOwn('guest/hold.s')}`,
+    `HOLD_ADDRESS=${HOLD_ADDRESS.toString(16)}`,
+  ]
+  const results = ['disk', 'digest', ...(kind === 'machine' ? ['kernel', 'initrd', 'bios'] : [])]
+  const name = `disk-${digestOf(image.id, machine.id, script, ...variables)}`
+  const folder = await ensureEntry(name, waiting, async (into, abortSignal) => {
     waiting.progress(`image ${image.name}: making a disk of it`)
-    for (const [nth, file] of sources.entries()) writeFileSync(join(into, file), texts[nth]!)
-    const { uid, gid } = userInfo()
+    chmodSync(into, 0o700)
     const runId = `${name}-${process.pid}`
     const common = { Labels: { ...labelsOfRun(runId) }, NetworkDisabled: true }
-    const abortSignal = waiting.signal
     await attempt(`make a disk of ${image.name}`, async () => {
       const maker = await engine.createContainer({
-        ...{
-          ...common,
-          Image: machine.id,
-          Cmd: ['sh', '-c', script, 'sh', `${uid}:${gid}`, kind, address],
-        },
+        ...{ ...common, Image: machine.id, Cmd: ['sh', '-c', script], Env: variables },
         HostConfig: {
-          Mounts: [{ Type: 'bind', Source: into, Target: '/out' }],
+          Mounts: results.map((file) => mountEmptyFile(into, file)),
+          // The engine's init program would become a part of the machine's disk.
+          Init: false,
           LogConfig: { Type: 'json-file', Config: {} },
           SecurityOpt: ['label=disable'],
         },

@@ -3,13 +3,17 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
+  type StatsFs,
+  statfsSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import type { ClusterRequest } from '../cluster/cluster.ts'
@@ -17,8 +21,15 @@ import { planRun } from '../run/plan.ts'
 import { ensureEntry, machineCache } from './cache.ts'
 import { chooseDisturbance, encodeJob } from './job.ts'
 import { listChangedInputs } from './machine.ts'
-import { requireQemu } from './qemu.ts'
+import type { Mailbox } from './mailbox.ts'
+import { type Qemu, requireQemu } from './qemu.ts'
 import { keepServerOptions } from './setup.ts'
+import { runMachine } from './snapshot.ts'
+
+vi.mock('node:fs', async (importOriginal) => {
+  const fs = await importOriginal<typeof import('node:fs')>()
+  return { ...fs, statfsSync: vi.fn(fs.statfsSync) }
+})
 
 const catalog = await loadCatalog()
 const waiting = { progress: () => {}, signal: new AbortController().signal }
@@ -98,8 +109,35 @@ test.runIf(process.platform === 'linux' && process.arch === 'x64')(
       { mode: 0o755 },
     )
     await expect(requireQemu()).rejects.toThrow(/7\.2 or later, found 6\.2\.0/)
+    writeFileSync(join(folder, 'qemu-system-x86_64'), '#!/bin/sh\necho no libglib >&2; exit 127')
+    await expect(requireQemu()).rejects.toThrow(/does not start: no libglib/)
   },
 )
+
+test('Ctrl-C ends the wait for a QEMU that never answers', async () => {
+  const qemu = { run: () => new Promise<void>(() => {}) } as Qemu
+  const messages = runMachine(qemu, {} as Mailbox, AbortSignal.abort(new Error('interrupted')))
+  await expect(messages.next()).rejects.toThrow('interrupted')
+})
+
+test('the package pins all code that runs in the machine, so that two installations replay alike', () => {
+  const readPackage = (path: string) =>
+    JSON.parse(readFileSync(join(import.meta.dirname, '../..', path, 'package.json'), 'utf8'))
+  const { dependencies, bundleDependencies } = readPackage('.')
+  const withRanges = Object.keys(dependencies).filter(
+    (name) => Object.keys(readPackage(`node_modules/${name}`).dependencies ?? {}).length > 0,
+  )
+  const onlyOnHost = [
+    'fast-check',
+    'fast-xml-parser',
+    'rolldown',
+    'string-width',
+    'wrap-ansi',
+    'yargs',
+    'yazl',
+  ]
+  expect(bundleDependencies).toEqual(withRanges.filter((name) => !onlyOnHost.includes(name)))
+})
 
 describe('the cache', () => {
   const fill = async (into: string) => writeFileSync(join(into, 'file'), 'x'.repeat(40_000))
@@ -111,10 +149,21 @@ describe('the cache', () => {
   })
 
   test('keeps nothing of a failed entry, nor of one that a dead process began', async () => {
-    mkdirSync(join(machineCache(), 'a.999999999-1'), { recursive: true })
-    symlinkSync('999999999:1', join(machineCache(), 'a.lock'))
+    for (const name of ['a', 'other']) {
+      mkdirSync(join(machineCache(), `${name}.999999999-1`), { recursive: true })
+      symlinkSync('999999999:1', join(machineCache(), `${name}.lock`))
+    }
     const fail = (into: string) => fill(into).then(() => Promise.reject(new Error('no')))
     await expect(ensureEntry('a', waiting, fail)).rejects.toThrow('no')
+    expect(readdirSync(machineCache())).toEqual([])
+  })
+
+  test('ends work that hangs on a full disk', async () => {
+    const hang = async (_: string, signal: AbortSignal) => {
+      vi.mocked(statfsSync).mockReturnValueOnce({ bavail: 0, bsize: 4096 } as StatsFs)
+      await setTimeout(60_000, undefined, { signal })
+    }
+    await expect(ensureEntry('a', waiting, hang)).rejects.toThrow('the disk has 0B free')
     expect(readdirSync(machineCache())).toEqual([])
   })
 

@@ -1,18 +1,14 @@
 # Turns the files of an image, in /mnt, into the read-only file system /out/disk. Runs in a container of the machine's image.
 # Every byte that the machine reads changes its timing, so what differs between two builds of one image is removed first.
-# Arguments: the owner of the results; "machine" for this container's own files (then /out contains boot.sh and hold.s); and
-# the address of the program hold.
+# disks.ts sets the variables in capitals. With KIND=machine, the disk has this container's own files, and the boot files are made too.
 set -eu
 export LC_ALL=C
-owner=$1
-kind=$2
-hold_address=$3
 time=1700000000
 
 make_boot_files() {
   version=$(ls usr/lib/modules)
   modules=usr/lib/modules/$version
-  mv "boot/vmlinuz-$version" /out/kernel
+  cp "boot/vmlinuz-$version" /out/kernel
   cp usr/share/seabios/bios-256k.bin /out/bios
   rm -rf boot/* var/lib/dpkg
   # Unpacking a module and checking its signature and types would take seconds in the machine.
@@ -20,12 +16,12 @@ make_boot_files() {
   find "$modules" -name '*.ko.xz' -exec xz -d {} +
   find "$modules" -name '*.ko' -exec strip -g -R .BTF {} +
   depmod "$version"
-  as -o /tmp/hold.o /out/hold.s
-  ld -s -Ttext="$hold_address" -o usr/bin/hold /tmp/hold.o
+  printf %s "$HOLD_SOURCE" | as -o /tmp/hold.o
+  ld -s -Ttext="$HOLD_ADDRESS" -o usr/bin/hold /tmp/hold.o
 
   mkdir -p /tmp/initrd/modules
   cp usr/bin/busybox /tmp/initrd/
-  { echo '#!/busybox sh'; cat /out/boot.sh; } >/tmp/initrd/init
+  printf '#!/busybox sh\n%s' "$BOOT_SCRIPT" >/tmp/initrd/init
   chmod 755 /tmp/initrd/init
   nth=10
   for module in $(modprobe -S "$version" -a --show-depends nfit nd_pmem erofs overlay | awk '$1 == "insmod" && !seen[$2]++ { print $2 }'); do
@@ -35,7 +31,7 @@ make_boot_files() {
   find /tmp/initrd -exec touch -d "@$time" {} +
   (cd /tmp/initrd && find . | sort | cpio -o -H newc --reproducible --quiet >/out/initrd)
 }
-if [ "$kind" = machine ]; then
+if [ "$KIND" = machine ]; then
   cd /
   make_boot_files
   set -- --all-time -x -1 '--exclude-regex=^/?(proc|sys|dev|out|tmp|run|etc/hostname|etc/hosts|etc/resolv.conf)$'
@@ -49,10 +45,9 @@ find var/log etc/machine-id etc/hostname etc/hosts etc/resolv.conf -type f -exec
 # The third field is the day on which the account was made.
 if [ -f etc/shadow ]; then sed -i -E 's/^([^:]*:[^:]*):[0-9]+:/\1:19000:/' etc/shadow; fi
 # Python compiles a module again if the time of its source has changed.
-if [ "$kind" = image ]; then find . ! -name '*.py' -exec touch -h -d "@$time" {} +; fi
+if [ "$KIND" = image ]; then find . ! -name '*.py' -exec touch -h -d "@$time" {} +; fi
 
 mkfs.erofs --quiet -T "$time" "$@" -U 00000000-0000-0000-0000-000000000001 -E noinline_data /out/disk "$PWD"
-cat /out/disk $(ls /out/kernel /out/initrd /out/bios 2>/dev/null) | b2sum -l 64 | cut -c 1-16 >/out/digest
+ls /out/* | grep -v digest | xargs cat | b2sum -l 64 | cut -c 1-16 >/out/digest
 # A sparse file. Disks of the same size can replace each other in a booted machine.
 truncate -s %4G /out/disk
-chown "$owner" /out/*

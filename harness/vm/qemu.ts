@@ -67,7 +67,8 @@ export const requireQemu = async (): Promise<string> => {
     throw new EnvironmentError(
       `--cluster vm needs Linux on x86-64, found ${process.platform} on ${process.arch}`,
     )
-  const { stdout = '' } = await execa(PROGRAM, ['--version'], { reject: false })
+  const { stdout = '', stderr, exitCode } = await execa(PROGRAM, ['--version'], { reject: false })
+  if (exitCode) throw new EnvironmentError(`${PROGRAM} does not start: ${messageOf(stderr)}`)
   const [version, major, minor] = /(\d+)\.(\d+)\.\d+/.exec(stdout) ?? []
   if (version === undefined)
     throw new EnvironmentError(
@@ -250,7 +251,9 @@ export class Qemu {
   }
 
   explainEnd(): EnvironmentError {
-    const { signalCode } = this.child
+    const { pid, signalCode } = this.child
+    if (pid === undefined)
+      return new EnvironmentError(`--cluster vm needs setpriv of util-linux: ${this.errors}`)
     // That is how a write to a mapped file fails.
     if (signalCode === 'SIGBUS')
       return new EnvironmentError('the machine stopped because the disk is full')

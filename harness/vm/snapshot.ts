@@ -207,7 +207,10 @@ export const runMachine = async function* (
   signal: AbortSignal,
   silentS = SILENT_S,
 ): AsyncGenerator<GuestMessage> {
-  await qemu.run()
+  const started = qemu.run()
+  // A QEMU that does not answer must not hold up Ctrl-C.
+  while (!(await Promise.race([started.then(() => true), setTimeout(POLL_MS)])))
+    signal.throwIfAborted()
   let heardAtS = 0
   for (let isOver = false; !isOver; ) {
     await setTimeout(POLL_MS)

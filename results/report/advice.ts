@@ -84,7 +84,7 @@ const remedies: readonly Remedy[] = [
   },
   {
     endings: ['failure'],
-    reason: /not ready|exited|ended|has died/,
+    reason: /not ready|exited|(?<!the machine |had not )ended|has died/,
     advice: 'A node did not serve. Its last lines are above; its whole log is further down.',
   },
   {

@@ -108,6 +108,12 @@ const debootstrap = async (
   }
 }
 
+/** The host's umask must not change the image. */
+const writePublicFile = async (path: string, text: string, mode = 0o644): Promise<void> => {
+  await writeFile(path, text)
+  await chmod(path, mode)
+}
+
 /** Removes documentation, locales and caches, as the published slim image does: they would double the image. */
 const slim = async (folder: string): Promise<void> => {
   const emptied = ['var/cache/apt', 'var/lib/apt/lists', 'var/log']
@@ -115,16 +121,17 @@ const slim = async (folder: string): Promise<void> => {
   for (const path of [...emptied, ...shared]) {
     await rm(join(folder, path), { recursive: true, force: true })
     await mkdir(join(folder, path), { recursive: true })
+    await chmod(join(folder, path), 0o755)
   }
   const excludes = shared.map((path) => `path-exclude /${path}/*\n`).join('')
   // Builds need not survive a power failure; without fsync they are several times faster.
-  await writeFile(join(folder, 'etc/dpkg/dpkg.cfg.d/schism'), `${excludes}force-unsafe-io\n`)
+  await writePublicFile(join(folder, 'etc/dpkg/dpkg.cfg.d/schism'), `${excludes}force-unsafe-io\n`)
 }
 
 const configureApt = async (folder: string, sources: readonly string[]): Promise<void> => {
   const apt = join(folder, 'etc/apt')
   await rm(join(apt, 'sources.list'), { force: true })
-  await writeFile(join(apt, 'sources.list.d/debian.list'), renderSources(sources))
+  await writePublicFile(join(apt, 'sources.list.d/debian.list'), renderSources(sources))
   const dump = await execa('apt-config', ['dump'], { reject: false })
   const settings = [
     'APT::Install-Recommends "0";',
@@ -133,7 +140,7 @@ const configureApt = async (folder: string, sources: readonly string[]): Promise
     'Acquire::Languages "none";',
     downloadSettings(String(dump.stdout ?? '')),
   ]
-  await writeFile(join(apt, 'apt.conf.d/schism'), settings.join('\n'))
+  await writePublicFile(join(apt, 'apt.conf.d/schism'), settings.join('\n'))
   // Exit code 101 keeps packages from starting their services while an image is built.
-  await writeFile(join(folder, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 })
+  await writePublicFile(join(folder, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', 0o755)
 }
