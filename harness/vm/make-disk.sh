@@ -34,9 +34,11 @@ make_boot_files() {
 if [ "$KIND" = machine ]; then
   cd /
   make_boot_files
-  set -- --all-time -x -1 '--exclude-regex=^/?(proc|sys|dev|out|tmp|run|etc/hostname|etc/hosts|etc/resolv.conf)$'
+  set -- --all-time -x -1 '--exclude-regex=^/?(proc|sys|dev|out|tmp|run|etc/hostname|etc/hosts|etc/mtab|etc/resolv.conf)$'
 else
   cd /mnt
+  # The engine adds these to every container, and engines differ in how they export them.
+  rm -rf dev/* etc/mtab
   set -- --mkfs-time
 fi
 
