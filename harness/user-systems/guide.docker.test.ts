@@ -34,7 +34,9 @@ describe('the guide for a system of one’s own', () => {
     const own = join(folder, 'node_modules', 'schism')
     const names = readdirSync(own, { recursive: true, encoding: 'utf8' })
     expect(names).toContain(join('dist', 'harness', 'main.js'))
-    expect(names.filter((name) => name.endsWith('.map'))).toEqual([])
+    // Bundled libraries stay as their authors published them.
+    const maps = names.filter((name) => name.endsWith('.map') && !name.startsWith('node_modules'))
+    expect(maps).toEqual([])
   })
 
   test('has all the ways', () => {
