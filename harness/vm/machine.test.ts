@@ -1,16 +1,16 @@
 import { execFileSync } from 'node:child_process'
-import {
+import fs, {
   mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
   type StatsFs,
-  statfsSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -25,11 +25,6 @@ import type { Mailbox } from './mailbox.ts'
 import { type Qemu, requireQemu } from './qemu.ts'
 import { keepServerOptions } from './setup.ts'
 import { runMachine } from './snapshot.ts'
-
-vi.mock('node:fs', async (importOriginal) => {
-  const fs = await importOriginal<typeof import('node:fs')>()
-  return { ...fs, statfsSync: vi.fn(fs.statfsSync) }
-})
 
 const catalog = await loadCatalog()
 const waiting = { progress: () => {}, signal: new AbortController().signal }
@@ -160,8 +155,13 @@ describe('the cache', () => {
 
   test('ends work that hangs on a full disk', async () => {
     const hang = async (_: string, signal: AbortSignal) => {
-      vi.mocked(statfsSync).mockReturnValueOnce({ bavail: 0, bsize: 4096 } as StatsFs)
-      await setTimeout(60_000, undefined, { signal })
+      // Not vi.mock: an earlier test file in this worker may have loaded cache.ts.
+      const full = vi.spyOn(fs, 'statfsSync').mockReturnValue({ bavail: 0, bsize: 4096 } as StatsFs)
+      syncBuiltinESMExports()
+      await setTimeout(10_000, undefined, { signal }).finally(() => {
+        full.mockRestore()
+        syncBuiltinESMExports()
+      })
     }
     await expect(ensureEntry('a', waiting, hang)).rejects.toThrow('the disk has 0B free')
     expect(readdirSync(machineCache())).toEqual([])
