@@ -105,7 +105,7 @@ export const minimizeExactly = async (
   const found = { hunted, first, smallest, shrinkMs: monotonicMs() - begun }
   const kept = keepStored(found, players.resultOf(smallest), findings)
   if (isLate())
-    printLine(`the time for minimizing (--shrink) is over; "schism shrink ${kept.folder}" goes on`)
+    printLine(`minimizing ran out of time (--shrink); to continue: schism shrink ${kept.folder}`)
   return kept
 }
 

@@ -22,11 +22,13 @@ const folder = mkdtempSync(join(tmpdir(), 'schism-replay-'))
 process.env.XDG_CACHE_HOME = join(folder, 'cache')
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-/** Waits until QEMU handles SIGALRM (bit 13 of its mask), which would end it before. */
+/** Waits until QEMU handles SIGALRM (bit 13 of its mask), which would kill it before. Prints how many signals it sent. */
 const SIGNAL_UNTIL_END = `
   my $qemu = shift;
   while (open my $status, '<', "/proc/$qemu/status") { last if grep { /^SigBlk:.*(....)$/ && hex($1) & 1 << 13 } <$status> }
-  select undef, undef, undef, 2e-5 while kill ALRM => $qemu`
+  my $sent = 0;
+  $sent++, select undef, undef, undef, 2e-5 while kill ALRM => $qemu;
+  print $sent`
 
 /** Makes a new snapshot and replays a finding, while signals wake QEMU's main loop all the time, as a busy host does at random. */
 const replayUnderSignals = async (finding: string): Promise<string> => {
@@ -42,8 +44,8 @@ const replayUnderSignals = async (finding: string): Promise<string> => {
       reject: false,
     })
     if (found.failed) continue
-    signalled.add(found.stdout)
-    await execa('perl', ['-e', SIGNAL_UNTIL_END, found.stdout])
+    const { stdout: sent } = await execa('perl', ['-e', SIGNAL_UNTIL_END, found.stdout])
+    if (Number(sent) > 100) signalled.add(found.stdout)
   }
   // The boot, the start of the cluster, and the run.
   expect(signalled.size).toBe(3)

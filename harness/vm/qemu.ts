@@ -205,8 +205,8 @@ export class Qemu {
 
   /**
    * Sets a breakpoint through QEMU's debugger stub (packet `Z1` of gdb's remote protocol). When QEMU sees a stopped processor in
-   * a running machine, it skips to the next timer. After a breakpoint that happens exactly once. After a device has asked for
-   * the stop (pvpanic), two threads race for it, and snapshots of the same inputs differed by that skip.
+   * a running machine, it skips to the next timer. After a breakpoint, it always skips once. If a device such as pvpanic stops
+   * the machine, two threads race and it skips only sometimes, so snapshots of the same inputs would differ.
    */
   private async breakAtHold(): Promise<void> {
     // The booted machine continues at the second instruction, so only the next call of `hold` reaches the first.
