@@ -29,7 +29,7 @@ const reference = [
 ]
 
 export default {
-  findings: 'results/findings',
+  findings: 'corpus/findings',
   runs: [
     { system: reference, faults: ['partition', 'kill,pause'], timeLimit: '5s', cluster: 'sim' },
     {

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 
-const folder = join(import.meta.dirname, 'planted-bugs')
+const folder = join(import.meta.dirname, '../corpus/planted-bugs')
 
 test('every planted bug still fits the code', () => {
   const patches = readdirSync(folder).map((file) => join(folder, file))

@@ -88,7 +88,7 @@ const firstAnswer = async (store: string): Promise<void> => {
 
 /** Runs as a nightly job leaves them: the two files that a table needs, those of a recorded run, and a history. */
 const generate = (store: string, runs: number): void => {
-  const recorded = join(process.cwd(), 'results', 'findings', 'recorded', 'redis-sentinel-set')
+  const recorded = join(process.cwd(), 'corpus', 'histories', 'recorded', 'redis-sentinel-set')
   const [run, verdict] = [files.run, files.verdict].map((name) =>
     JSON.parse(readFileSync(join(recorded, name), 'utf8')),
   )

@@ -1,7 +1,7 @@
 /**
  * Regression record of schism's behaviour: the verdict on every stored history, the exit codes of the command line,
  * and all names that a user can type. Accept an intended change with `npx vitest run harness/behaviour.test.ts -u`
- * and review the diff of `results/findings/behaviour/`.
+ * and review the diff of `corpus/snapshots/`.
  */
 import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,13 +9,13 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { commandIn } from './testing/command.ts'
 
-const findings = join(import.meta.dirname, '../results/findings')
-const record = (name: string): string => join(findings, 'behaviour', `${name}.json`)
-const schism = commandIn({ cwd: findings })
+const corpus = join(import.meta.dirname, '../corpus')
+const record = (name: string): string => join(corpus, 'snapshots', `${name}.json`)
+const schism = commandIn({ cwd: corpus })
 
 const empty = mkdtempSync(join(tmpdir(), 'schism-behaviour-'))
 // A copy: checking a run renews its verdict and its report.
-cpSync(join(findings, 'recorded'), join(empty, 'recorded'), { recursive: true })
+cpSync(join(corpus, 'histories/recorded'), join(empty, 'recorded'), { recursive: true })
 afterAll(() => rmSync(empty, { recursive: true }))
 
 interface Result {
@@ -36,7 +36,7 @@ const verdicts = async (paths: readonly string[], ...options: string[]): Promise
   return `${JSON.stringify(Object.fromEntries(lines), null, 2)}\n`
 }
 
-const histories = readdirSync(findings, { recursive: true, encoding: 'utf8' })
+const histories = readdirSync(corpus, { recursive: true, encoding: 'utf8' })
   .filter((path) => path.endsWith('.jsonl') && !path.includes('logs/'))
   .toSorted()
 
@@ -46,9 +46,9 @@ test('the verdict on each stored history', { timeout: 300_000 }, async () => {
 })
 
 test('the verdict on each log of Porcupine', { timeout: 300_000 }, async () => {
-  const logs = readdirSync(join(findings, 'porcupine/jepsen-etcd')).toSorted()
+  const logs = readdirSync(join(corpus, 'histories/porcupine/jepsen-etcd')).toSorted()
   expect(logs.length).toBe(60)
-  const paths = logs.map((name) => `porcupine/jepsen-etcd/${name}`)
+  const paths = logs.map((name) => `histories/porcupine/jepsen-etcd/${name}`)
   await expect(await verdicts(paths)).toMatchFileSnapshot(record('porcupine'))
 })
 
@@ -116,5 +116,5 @@ test('the names that can be typed', async () => {
       .flatMap(([key, inner]) => paths(inner, Array.isArray(value) ? path : `${path}.${key}`))
   }
   const names = paths(JSON.parse(stdout), 'list').toSorted()
-  await expect(`${names.join('\n')}\n`).toMatchFileSnapshot(join(findings, 'behaviour/names.txt'))
+  await expect(`${names.join('\n')}\n`).toMatchFileSnapshot(join(corpus, 'snapshots/names.txt'))
 })

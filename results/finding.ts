@@ -1,6 +1,6 @@
 /**
  * A finding: a run made small that breaks a promise, kept so that anybody can play it again. Its folder,
- * `results/findings/<system>/<name>/`, has `plan.json` (all that the run follows from), `history.jsonl` and
+ * `corpus/findings/<system>/<name>/`, has `plan.json` (all that the run follows from), `history.jsonl` and
  * `verdict.json` (what was seen, and what the checkers made of it), `hunt.json` (how it was found), and
  * `containers.json` where it was played in containers as well.
  */

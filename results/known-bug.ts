@@ -1,5 +1,5 @@
 /**
- * A publicly known bug of a real system: how to see it, and what was seen. Each is a file of `results/known-bugs/`; with a
+ * A publicly known bug of a real system: how to see it, and what was seen. Each is a file of `corpus/known-bugs/`; with a
  * `schedule`, the file is also a plan for `--plan`.
  */
 import { readdirSync, readFileSync } from 'node:fs'

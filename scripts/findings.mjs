@@ -1,5 +1,5 @@
 /**
- * Hunts every seeded bug of the reference systems and keeps what is found under results/findings/, from which
+ * Hunts every seeded bug of the reference systems and keeps what is found under corpus/findings/, from which
  * the track record in docs/reference-systems.md is made (`npx tsx scripts/docs.ts`). What is there already is left
  * alone, so that it can be ended at any time and goes on where it was.
  *
@@ -27,7 +27,7 @@ const { values, positionals } = parseArgs({
   },
 })
 
-const findings = join(root, 'results', 'findings')
+const findings = join(root, 'corpus', 'findings')
 
 const write = (folder, name, value) => {
   mkdirSync(folder, { recursive: true })

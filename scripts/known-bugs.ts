@@ -5,7 +5,7 @@ import { line } from '../results/report/text.ts'
 import type { Schedule } from '../results/schedule.ts'
 import { formatTable } from './markdown.ts'
 
-const folder = join(import.meta.dirname, '..', 'results', 'known-bugs')
+const folder = join(import.meta.dirname, '..', 'corpus', 'known-bugs')
 
 const formatSource = (source: string): string => {
   const [issue] = /^ZOOKEEPER-\d+$/.exec(source) ?? []

@@ -1,5 +1,5 @@
 /**
- * Hunts for bugs that the hunter does not know: each patch in bench/planted-bugs/ is one mistake in a correct reference
+ * Hunts for bugs that the hunter does not know: each patch in corpus/planted-bugs/ is one mistake in a correct reference
  * system. `node scripts/planted-bugs.mjs [--budget 90s] [NAME …]` says which are found, and how large the runs are after
  * minimizing. It fails if fewer than 90 % are found. Needs `npm run build`. A name may be a prefix, such as `raft`.
  * `--store FOLDER` keeps the minimized runs with their reports.
@@ -20,7 +20,7 @@ import { parseArgs, promisify } from 'node:util'
 import { transformSync } from 'rolldown/utils'
 
 const root = join(import.meta.dirname, '..')
-const folder = join(root, 'bench/planted-bugs')
+const folder = join(root, 'corpus/planted-bugs')
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {

@@ -1,6 +1,6 @@
 /**
  * The generated part of docs/reference-systems.md: every reference system with its claims, options and seeded bugs, and how
- * fast a hunt found each bug, from the records under results/findings/.
+ * fast a hunt found each bug, from the records under corpus/findings/.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ import {
 import { formatTable } from './markdown.ts'
 
 const root = join(import.meta.dirname, '..')
-const findings = join(root, 'results', 'findings')
+const findings = join(root, 'corpus', 'findings')
 
 /** System → its seeded bugs: id → description. */
 type SeededBugs = ReadonlyMap<string, Readonly<Record<string, string>>>

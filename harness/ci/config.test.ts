@@ -76,7 +76,7 @@ describe('a configuration', () => {
   })
 
   test('runs findings first: those of seeded bugs must reproduce, fixed ones must not', async () => {
-    const findings = join(import.meta.dirname, '../../results/findings')
+    const findings = join(import.meta.dirname, '../../corpus/findings')
     const config = { runs: [{ system: 'raft' }], findings: '.' }
     const cases = await makeCases({
       ...{ source: 'c.json', config: readConfig('c.json', config), catalog, hasEngine: true },
@@ -95,7 +95,7 @@ describe('a configuration', () => {
   })
 
   test('may be a finding’s plan, which has its own defaults', async () => {
-    const findings = join(import.meta.dirname, '../../results/findings')
+    const findings = join(import.meta.dirname, '../../corpus/findings')
     const config = readConfig('c.json', { runs: [{ system: 'raft', plan: 'raft/RA3/plan.json' }] })
     const [one] = await makeCases({
       ...{ source: 'c.json', config, catalog, hasEngine: false, warn: () => {} },
@@ -123,7 +123,7 @@ describe('a configuration', () => {
 
 describe('errors are one line', () => {
   const run = { system: 'raft' }
-  const ofRaft = join(import.meta.dirname, '../../results/findings/raft/RA3/plan.json')
+  const ofRaft = join(import.meta.dirname, '../../corpus/findings/raft/RA3/plan.json')
   test.each([
     [{ runs: [{ ...run, worklaod: 'set' }] }, 'runs.0.worklaod: unknown; did you mean "workload"?'],
     [{ rnus: [run] }, 'rnus: unknown; did you mean "runs"?'],

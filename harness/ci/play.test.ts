@@ -31,7 +31,7 @@ const played = async (job: Pick<CaseJob, 'given' | 'request' | 'finding'>, signa
 
 test('a finding runs with the first seed that reproduces it, starting with its own', async () => {
   const catalog = await loadCatalog()
-  const stored = loadFinding(join(import.meta.dirname, '../../results/findings/dynamo/DY1'))
+  const stored = loadFinding(join(import.meta.dirname, '../../corpus/findings/dynamo/DY1'))
   const shown: boolean[] = []
   for await (const trial of replayFinding(stored, catalog, 24))
     shown.push(showsFinding(trial, stored.plan))

@@ -39,10 +39,7 @@ export const bisectCommand: Command = {
   examples: [
     ['bisect latest', 'the first release of the system that shows the last violation'],
     ['bisect latest --images my-db:1.0,my-db:1.1,my-db:1.2', 'the first of these images'],
-    [
-      'bisect results/findings/my-db/lost --commits v1.0..main --build make',
-      'the commit that caused it',
-    ],
+    ['bisect findings/my-db/lost --commits v1.0..main --build make', 'the commit that caused it'],
   ],
   run: bisectFinding,
 }

@@ -38,7 +38,7 @@ export default {
   return `./${name}`
 }
 
-const plan = join(root, 'results/findings/raft/RA3/plan.json')
+const plan = join(root, 'corpus/findings/raft/RA3/plan.json')
 const runs = {
   valid: { system: 'raft', workload: 'register', timeLimit: 5, rate: 50 },
   violation: { system: 'raft', plan },

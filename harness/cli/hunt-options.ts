@@ -66,7 +66,7 @@ export const huntOptions: Readonly<Record<string, Options>> = {
   shrink: valueOption(
     'time limit for minimizing a violation; default: 60s, in containers 5m, in the vm 15m',
   ),
-  keep: valueOption('save the minimized run to this findings folder (results/findings)'),
+  keep: valueOption('save the minimized run to this findings folder (findings)'),
   store: storeOption,
   ...budgetOptions,
 }

@@ -36,7 +36,7 @@ export const huntCommand: Command = {
   examples: [
     ['hunt raft --bug RA3 --budget 60s', 'a stale read, minimized to a few operations and faults'],
     ['hunt raft --seeds 1..1000', 'a thousand runs of the correct build'],
-    ['hunt raft --bug RA3 --keep results/findings', 'save it as a finding, as a regression test'],
+    ['hunt raft --bug RA3 --keep findings', 'save it as a finding, as a regression test'],
     ['hunt etcd --faults partition,kill', 'ten minutes of runs in containers'],
   ],
   run: huntForBugs,

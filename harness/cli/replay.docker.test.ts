@@ -10,7 +10,7 @@ const store = mkdtempSync(join(tmpdir(), 'schism-replay-'))
 afterAll(() => rmSync(store, { recursive: true }))
 
 test('both runs of a plan have verdicts, and the dirty read occurs without faults', async () => {
-  const plan = join(root, 'results/findings/raft/RA4/plan.json')
+  const plan = join(root, 'corpus/findings/raft/RA4/plan.json')
   const asked = ['test', 'raft', '--cluster', 'docker', '--plan', plan, '--repeat', '2', '--json']
   const { stdout, stderr } = await execa(
     'node',

@@ -46,7 +46,7 @@ export const reproduceCommand: Command = {
   run: reproduce,
 }
 
-const folder = pathInPackage('results/known-bugs')
+const folder = pathInPackage('corpus/known-bugs')
 
 async function reproduce(args: Arguments, signal: AbortSignal): Promise<ExitCode> {
   const known = readKnownBugs(folder)

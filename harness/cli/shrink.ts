@@ -25,7 +25,7 @@ export const shrinkOptions: Readonly<Record<string, Options>> = {
     },
   ),
   shrink: valueOption('time after which minimizing starts no more runs', { default: '15m' }),
-  keep: valueOption('save the minimized run to this findings folder, such as results/findings'),
+  keep: valueOption('save the minimized run to this findings folder, such as findings'),
   ...recordedOptions,
 }
 
@@ -38,10 +38,7 @@ export const shrinkCommand: Command = {
   },
   options: shrinkOptions,
   examples: [
-    [
-      'shrink latest --keep results/findings',
-      'after "schism test etcd --cluster vm" found a violation',
-    ],
+    ['shrink latest --keep findings', 'after "schism test etcd --cluster vm" found a violation'],
   ],
   interrupted: 'interrupted: keeping the smallest run so far',
   run: (args, signal) => shrinkRun(args.text('run')!, args, signal),

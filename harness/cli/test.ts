@@ -53,7 +53,7 @@ export const testCommand: Command = {
     ['test etcd --template isolate-leader-then-heal:for=5', 'a named fault schedule'],
     ['test etcd --option reads=serializable --faults partition --expect violation', 'stale reads'],
     [
-      'test raft --plan results/findings/raft/RA3/plan.json --repeat 5',
+      'test raft --plan corpus/findings/raft/RA3/plan.json --repeat 5',
       'a finding from the simulation, five times in containers',
     ],
     [

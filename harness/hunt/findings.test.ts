@@ -1,5 +1,5 @@
 /**
- * The regression test of every finding under results/findings/: what was found in a build with a known mistake is
+ * The regression test of every finding under corpus/findings/: what was found in a build with a known mistake is
  * found again by the same plan and not in the correct build; what was found in a correct build is mended.
  * `node scripts/findings.mjs --again SYSTEM:BUG` hunts anew for one whose plan does not lead there any more.
  */
@@ -19,7 +19,7 @@ import { loadFinding, replayFinding, showsFinding } from './replay.ts'
 /** Seeds that a plan is played with, its own first. */
 const SEEDS = 48
 
-const root = join(import.meta.dirname, '../../results/findings')
+const root = join(import.meta.dirname, '../../corpus/findings')
 const catalog = await loadCatalog()
 /** Findings in containers have no simulation that could repeat them. */
 const folders = listFindings(root).filter(

@@ -12,7 +12,7 @@ import { findStop, parseStopAt } from './stop-at.ts'
 const cwd = mkdtempSync(join(tmpdir(), 'schism-replay-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
 const schism = commandIn({ cwd })
-const finding = join(import.meta.dirname, '../../results/findings/raft/RA3')
+const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3')
 
 describe('branches', () => {
   const explore = (shows: (atS: number, seed: number) => boolean | undefined) =>

@@ -5,7 +5,7 @@ import { listFindings } from '../finding.ts'
 import { files } from '../store.ts'
 import { verdictRecord } from './verdict.ts'
 
-const findings = listFindings(join(import.meta.dirname, '..', 'findings'))
+const findings = listFindings(join(import.meta.dirname, '../../corpus/findings'))
 
 test('the schema of verdicts knows every field of all that were ever kept', () => {
   expect(findings.length).toBeGreaterThan(50)

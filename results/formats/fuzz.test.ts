@@ -10,7 +10,7 @@ import { runsOf } from '../../checkers/testing/runs.ts'
 import { FormatError, type FormatName, readHistoryFrom } from './read.ts'
 
 const runs = runsOf(10_000)
-const porcupine = join(import.meta.dirname, '../findings/porcupine')
+const porcupine = join(import.meta.dirname, '../../corpus/histories/porcupine')
 const head = (folder: string, lines: number): string => {
   const [file] = readdirSync(join(porcupine, folder))
   return readFileSync(join(porcupine, folder, file!), 'utf8')

@@ -10,7 +10,7 @@ import kv from '../../checkers/models/kv.ts'
 import { only } from '../../checkers/testing/histories.ts'
 import { readHistory } from './read.ts'
 
-const folder = join(import.meta.dirname, '../findings/porcupine')
+const folder = join(import.meta.dirname, '../../corpus/histories/porcupine')
 const verdicts = readFileSync(join(folder, 'verdicts-etcd.tsv'), 'utf8')
   .trim()
   .split('\n')

@@ -8,7 +8,7 @@ import { rwRegister } from '../../checkers/rw-register.ts'
 import { only } from '../../checkers/testing/histories.ts'
 import { readHistory } from './read.ts'
 
-const folder = join(import.meta.dirname, '../findings/recorded/transactions')
+const folder = join(import.meta.dirname, '../../corpus/histories/recorded/transactions')
 
 /** The strongest of these levels that a history keeps, the weakest that it breaks, and an anomaly that shows it. */
 interface Place {

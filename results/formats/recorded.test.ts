@@ -8,7 +8,7 @@ import spectrum from '../../checkers/spectrum.ts'
 import { only } from '../../checkers/testing/histories.ts'
 import { readHistory } from './read.ts'
 
-const folder = join(import.meta.dirname, '../findings/recorded')
+const folder = join(import.meta.dirname, '../../corpus/histories/recorded')
 const places: Readonly<Record<string, readonly [strongest: string, weakestBroken: string]>> = {
   'etcd.jsonl': ['linearizable', 'none'],
   'etcd-serializable-reads.jsonl': ['sequential', 'linearizable'],

@@ -1,4 +1,4 @@
-/** What docs/reference-systems.md says about ZooKeeper, GFS and the systems after them. Their seeded bugs are in results/findings/. */
+/** What docs/reference-systems.md says about ZooKeeper, GFS and the systems after them. Their seeded bugs are in corpus/findings/. */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/checker.ts'
 import { fileContentsWith } from '../../checkers/file-contents.ts'

@@ -20,7 +20,7 @@ import type { RunRecord, VerdictRecord } from '../../run.ts'
 import { nodeLogs, worthReading } from '../node-logs.ts'
 import type { PageInput } from '../page-data.ts'
 
-const folder = join(import.meta.dirname, '../../findings/recorded')
+const folder = join(import.meta.dirname, '../../../corpus/histories/recorded')
 
 export type Recorded =
   | 'redis-sentinel-set'
