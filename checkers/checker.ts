@@ -32,14 +32,29 @@ export interface Edge {
 
 export type Stats = Readonly<Record<string, number | string>>
 
+/** Why a checker has no verdict. Code reads these, and never the sentence in `reason`. */
+export const unknownCodes = [
+  /** Nothing in the history could have broken the promise: no client ever read, for example. */
+  'vacuous',
+  /** A kind of operation never succeeded. */
+  'too-few-operations',
+  /** The final reads did not start, did not complete, or were not answered. */
+  'no-final-reads',
+  /** A planned fault was not injected, or changed nothing. */
+  'fault-without-effect',
+  /** The checker needs unique values, and one was written more than once. */
+  'duplicate-writes',
+] as const
+export type UnknownCode = (typeof unknownCodes)[number]
+
 export type Verdict = { readonly stats?: Stats } & (
   | { readonly valid: true }
   | { readonly valid: false; readonly anomalies: readonly [Anomaly, ...Anomaly[]] }
   | {
       readonly valid: 'unknown'
       readonly reason: string
-      /** Nothing in the history could have broken the promise: nobody ever read, for example. */
-      readonly vacuous?: true
+      /** The kind of reason, for advice and for programs; absent: `undecided`. */
+      readonly code?: UnknownCode
     }
 )
 

@@ -122,7 +122,7 @@ test('what was found before the limits end the search stays found', () => {
 describe('histories that tell less than they should', () => {
   test('an empty one shows nothing', () => {
     const stats = { transactions: 0 }
-    expect(judge(concurrent()).verdict).toMatchObject({ valid: 'unknown', vacuous: true, stats })
+    expect(judge(concurrent()).verdict).toMatchObject({ valid: 'unknown', code: 'vacuous', stats })
   })
 
   test('transactions that never ended may have happened', () => {

@@ -186,7 +186,7 @@ describe('a log is unknown', () => {
   })
 
   test('if nobody got a message, or one was sent twice', () => {
-    expect(judge(...send(0, 1))).toMatchObject({ valid: 'unknown', vacuous: true })
+    expect(judge(...send(0, 1))).toMatchObject({ valid: 'unknown', code: 'vacuous' })
     expect(judge(...send(0, 1, 1))).toMatchObject({ valid: 'unknown' })
   })
 })

@@ -51,7 +51,7 @@ export const sagaOutcomeWith = (graceMs: number): Checker =>
       if (verdict.valid !== true || ended.completed > 0 || ended.givenUp < MOST_GIVEN_UP)
         return verdict
       const reason = `vacuous: no saga completed; ${ended.givenUp} were compensated although no service had to refuse`
-      return { ...verdict, valid: 'unknown', reason, vacuous: true }
+      return { ...verdict, valid: 'unknown', reason, code: 'vacuous' }
     },
     checkSagas(graceMs, { completed: 0, givenUp: 0 }),
   )

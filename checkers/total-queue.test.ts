@@ -23,7 +23,7 @@ describe("Jepsen's total-queue-test", () => {
   const asJepsen = totalQueueWith({ drained: 'assumed', indeterminate: 'takes-nothing' })
 
   test('empty: valid there, and here nothing was judged', () => {
-    expect(judge()).toMatchObject({ valid: 'unknown', vacuous: true })
+    expect(judge()).toMatchObject({ valid: 'unknown', code: 'vacuous' })
   })
 
   test('sane', () => {

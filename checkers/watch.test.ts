@@ -105,7 +105,7 @@ describe('a watch', () => {
     expect(judge({}, ...writes, open(0, 1, log[0]!))).toMatchObject({
       reason: 'no watch reached the last acknowledged write (revision 4)',
     })
-    expect(judge({}, ...writes, open(0, 1))).toMatchObject({ valid: 'unknown', vacuous: true })
+    expect(judge({}, ...writes, open(0, 1))).toMatchObject({ valid: 'unknown', code: 'vacuous' })
   })
 })
 

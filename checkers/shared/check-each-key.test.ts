@@ -87,7 +87,9 @@ describe.each(Object.entries(subjects))('%s', (_, [check, { call, answer }]) => 
         const each = keys
           .filter((key) => history.keys.includes(key))
           .map((key) => [key, check(alone(history, key), unlimited)] as const)
-        const judged = each.filter(([, one]) => one.valid !== 'unknown' || !one.vacuous)
+        const judged = each.filter(
+          ([, one]) => one.valid !== 'unknown' || !(one.code === 'vacuous'),
+        )
         expect(verdict.valid).toBe(
           judged.length === 0 ? 'unknown' : worst(judged.map(([, { valid }]) => valid)),
         )

@@ -32,7 +32,7 @@ class Verdicts {
     this.keys++
     this.count(verdict.stats ?? {})
     if (verdict.valid === 'unknown')
-      (verdict.vacuous ? this.vacuous : this.reasons).push(`${name}: ${verdict.reason}`)
+      (verdict.code === 'vacuous' ? this.vacuous : this.reasons).push(`${name}: ${verdict.reason}`)
     if (verdict.valid !== false) return
     for (const anomaly of verdict.anomalies) {
       const known = this.anomalies.get(anomaly.type) ?? []
@@ -53,7 +53,7 @@ class Verdicts {
     const more = reasons.length > SHOWN ? [`and ${reasons.length - SHOWN} more keys`] : []
     const after = ended === undefined ? [] : [`${ended}, after ${keys} keys`]
     const reason = [...after, ...reasons.slice(0, SHOWN), ...more].join('; ')
-    return { valid: 'unknown', reason, stats, ...(isVacuous ? { vacuous: true } : {}) }
+    return { valid: 'unknown', reason, stats, ...(isVacuous ? { code: 'vacuous' } : {}) }
   }
 
   /** Adds up what counts something; what has a dot in its name (`stableMs.p99`), or is text, describes one key alone. */

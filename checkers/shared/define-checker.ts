@@ -39,7 +39,7 @@ export const makeVerdict = (
 ): Verdict => {
   const [first, ...rest] = anomalies.filter((anomaly) => anomaly !== undefined)
   if (first !== undefined) return { valid: false, anomalies: [first, ...rest], stats }
-  if (vacuous !== undefined) return { valid: 'unknown', reason: vacuous, vacuous: true, stats }
+  if (vacuous !== undefined) return { valid: 'unknown', reason: vacuous, code: 'vacuous', stats }
   const reason = reasons.filter((one) => one !== undefined).join('; ')
   return reason === '' ? { valid: true, stats } : { valid: 'unknown', reason, stats }
 }

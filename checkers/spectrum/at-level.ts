@@ -15,7 +15,7 @@ const POLLS = 1000
 export const atLevel = (name: string, own: Checker, model: Model = casRegister as Model): Checker =>
   Object.assign((history: History, limits: Limits): Verdict => {
     const verdict = own(history, limits)
-    if (verdict.valid !== 'unknown' || verdict.vacuous) return verdict
+    if (verdict.valid !== 'unknown' || verdict.code === 'vacuous') return verdict
     return byOthers(name, model, history, limits) ?? verdict
   }, own)
 

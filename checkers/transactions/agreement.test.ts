@@ -89,7 +89,7 @@ describe.each(types)('%s', (type) => {
           )
           expect(differs).toEqual([])
           // Where nothing was read every level holds, and nothing was judged.
-          const isVacuous = verdict.valid === 'unknown' && verdict.vacuous === true
+          const isVacuous = verdict.valid === 'unknown' && verdict.code === 'vacuous'
           expect(isVacuous || verdict.valid).toBe(!found.has(asked))
         },
       ),

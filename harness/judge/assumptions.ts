@@ -28,7 +28,9 @@ export const noteAssumptions = async (
     const checkers = Object.values(await selectCheckers({ ...input, choice: other }))
     const verdicts = checkers.map((check) => check(history, limits))
     // A vacuous check has no violation either.
-    return worst(verdicts.map((one) => (one.valid === 'unknown' && one.vacuous ? true : one.valid)))
+    return worst(
+      verdicts.map((one) => (one.valid === 'unknown' && one.code === 'vacuous' ? true : one.valid)),
+    )
   }
   const other = asked?.model === undefined ? weakerModels[choice.model] : undefined
   if (other !== undefined && (await judgedBy(other)) !== false) {
