@@ -26,13 +26,13 @@ export const runRecord = z.object({
   /** Environment variables that the system's compose file uses. */
   variables: z.record(z.string(), z.string()).optional(),
   system: z.string(),
-  systemOptions: z.record(z.string(), z.string()),
+  /** Options of the system and of the workload, defaults included. */
+  options: z.record(z.string(), z.string()),
   ...runSpec.shape,
   systemVersion: z.string(),
   workload: z.string(),
   /** The workload is one of those for Maelstrom programs. */
   isProgram: z.literal(true).optional(),
-  workloadOptions: z.record(z.string(), z.string()),
   faults: z.array(z.string()),
   schedule,
   machine: machinePlan.exactOptional(),

@@ -74,11 +74,11 @@ export class SeedChooser {
 }
 
 export const listTraits = (run: RunRecord): readonly string[] => {
-  const { workload, nodes, placement, rate, systemOptions, schedule } = run
+  const { workload, nodes, placement, rate, options, schedule } = run
   const { episodes } = schedule
   const setting = [
     ...[`workload ${workload}`, `${nodes} nodes`, `placement ${placement}`, `rate ${rate}`],
-    ...Object.entries(systemOptions).map(([name, value]) => `${name}=${value}`),
+    ...Object.entries(options).map(([name, value]) => `${name}=${value}`),
   ]
   const faults = episodes.flatMap((one, place) => [
     `${workload}, ${one.fault}`,

@@ -20,7 +20,7 @@ export const makeFinding = (run: RunRecord, { checker, anomaly }: Proof): Findin
     version: 1,
     schism: version,
     system: run.system,
-    options: { ...run.systemOptions, ...run.workloadOptions },
+    options: run.options,
     ...findingSpec.parse(run),
     workload: run.workload,
     nodes: run.nodes,

@@ -115,8 +115,7 @@ export const changeRun = (
   target: HuntTarget,
   catalog: Catalog,
 ): RunRecord | undefined => {
-  const { system, systemOptions, workloadOptions, schedule } = run
-  const options = { ...systemOptions, ...workloadOptions }
+  const { system, options, schedule } = run
   const same = { ...runSpec.parse(run), system, options, schedule, ...wordsOf(target) }
   try {
     return planRun(

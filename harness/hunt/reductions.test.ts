@@ -85,7 +85,7 @@ test('a fault on some packets can become one on all packets', () => {
 })
 
 test('options that hunts vary get smaller, the smallest first, and others stay', () => {
-  const values = smallerOptions(run, raft).map(({ systemOptions }) => systemOptions.snapshotAfter)
+  const values = smallerOptions(run, raft).map(({ options }) => options.snapshotAfter)
   const drawn = raft.options.snapshotAfter!.drawn!.map(Number).filter((value) => value < 100)
   expect(values.slice(0, drawn.length).map(Number)).toEqual(drawn.toSorted((a, b) => a - b))
 })

@@ -194,9 +194,9 @@ export const fewerNodes = (run: RunRecord, system: System): readonly RunRecord[]
 export const smallerOptions = (run: RunRecord, system: System): readonly RunRecord[] =>
   Object.entries(system.options).flatMap(([name, { drawn = [] }]) =>
     drawn
-      .filter((value) => Number(value) < Number(run.systemOptions[name]))
+      .filter((value) => Number(value) < Number(run.options[name]))
       .toSorted((a, b) => Number(a) - Number(b))
-      .map((value) => ({ ...run, systemOptions: { ...run.systemOptions, [name]: value } })),
+      .map((value) => ({ ...run, options: { ...run.options, [name]: value } })),
   )
 
 /**

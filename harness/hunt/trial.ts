@@ -216,11 +216,11 @@ export const wordsOf = ({ containers }: HuntTarget) =>
  */
 export const drawSmallerTrials = function* (
   target: HuntTarget,
-  { seed: from, workload, systemOptions }: RunRecord,
+  { seed: from, workload, options }: RunRecord,
   catalog: Catalog,
 ): Generator<RunRecord, never> {
   const timeLimitS = Math.max(1, target.timeLimitS / SMALLER)
-  const similar = [{ workload }, { workload, options: { ...systemOptions, ...target.options } }, {}]
+  const similar = [{ workload }, { workload, options: { ...options, ...target.options } }, {}]
   for (let seed = from; ; seed++) {
     const run = drawTrial({ ...target, ...similar[seed % 3], timeLimitS }, seed, catalog)
     yield { ...run, rate: LOW_RATE }

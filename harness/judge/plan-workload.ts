@@ -13,7 +13,7 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const plan = workload.plan({
     random: random(run.seed).fork('workload'),
     threads: run.concurrency,
-    options: run.workloadOptions,
+    options: run.options,
     claimed: run.claim.model,
   })
   const progress =

@@ -44,7 +44,7 @@ export const readRecorded = (store: string, text: string): Recorded => {
       variables: run?.variables,
       cluster: machine ? ('vm' as const) : run?.cluster,
     }),
-    options: finding?.options ?? { ...run!.systemOptions, ...run!.workloadOptions },
+    options: plan.options,
   }
   return { folder, request, ...defined({ run, anomaly: finding?.violates.anomaly }) }
 }

@@ -52,12 +52,12 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     throw new UsageError(
       `workload ${workloadName}: has no calls of its own: name a file with --plan`,
     )
-  const { systemOptions, workloadOptions } = splitOptions(request, system, workload)
+  const options = completeOptions(request.options, { ...system.options, ...workload.options })
   const members = system.members(nodes)
   const topology = topologyOf(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
-  const { progressMs, ...claim } = system.claims(systemOptions)[workload.client]!
+  const { progressMs, ...claim } = system.claims(options)[workload.client]!
   return {
     version: 1,
     id: makeRunId(request.system, workloadName, request.seed),
@@ -69,10 +69,9 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...spec,
     system: request.system,
     systemVersion: describeVersions(request, system, members, listNeeds(schedule, catalog.faults)),
-    systemOptions,
+    options,
     workload: workloadName,
     ...(workload.client === 'program' && { isProgram: true }),
-    workloadOptions,
     faults: request.faults.length > 0 ? [...request.faults] : faults,
     schedule,
     nodes,
@@ -172,32 +171,21 @@ const requireClient = (
   )
 }
 
-/** Assigns each option to the system or workload that declares it, and adds defaults. */
-export const splitOptions = (
-  request: Pick<TestRequest, 'options'>,
-  system: System,
-  workload: Pick<Workload, 'options'>,
-): { systemOptions: OptionValues; workloadOptions: OptionValues } => {
-  for (const [name, value] of Object.entries(request.options)) {
-    const option = system.options[name] ?? workload.options[name]
+/** Checks the given options against their declarations, and adds defaults. @throws UsageError */
+export const completeOptions = (given: OptionValues, declared: Options): OptionValues => {
+  for (const [name, value] of Object.entries(given)) {
+    const option = declared[name]
     if (option === undefined)
-      throw new UsageError(
-        `--option ${name}: unknown${suggestion(name, Object.keys({ ...system.options, ...workload.options }))}`,
-      )
+      throw new UsageError(`--option ${name}: unknown${suggestion(name, Object.keys(declared))}`)
     const fits = option.choices ? option.choices.includes(value) : /^\d+$/.test(value)
     if (!fits)
       throw new UsageError(
         `--option ${name}=${value}: expected ${option.choices?.join(' or ') ?? 'a whole number'}`,
       )
   }
-  const values = (options: Options): OptionValues =>
-    Object.fromEntries(
-      Object.entries(options).map(([name, option]) => [
-        name,
-        request.options[name] ?? option.default,
-      ]),
-    )
-  return { systemOptions: values(system.options), workloadOptions: values(workload.options) }
+  return Object.fromEntries(
+    Object.entries(declared).map(([name, option]) => [name, given[name] ?? option.default]),
+  )
 }
 
 /** Unique on this machine, sorted by time, and readable. */

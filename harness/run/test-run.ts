@@ -176,7 +176,7 @@ export class TestRun {
       systemName: run.system,
       system,
       nodes: run.nodes,
-      options: run.systemOptions,
+      options: run.options,
       needs: listNeeds(run.schedule, this.faults),
       progress: options.printLine,
       signal: options.signal,
@@ -321,7 +321,7 @@ export class TestRun {
       firstProcess: Math.ceil(fresh / threads) * threads,
       clock,
       open: (thread, session) => {
-        const { systemOptions: options, operationTimeoutMs: timeoutMs } = run
+        const { options, operationTimeoutMs: timeoutMs } = run
         const opening = open({ cluster, session, node: nodeOf(thread), options, timeoutMs })
         return guard && run.schedule.calls ? opening.then(guard) : opening
       },

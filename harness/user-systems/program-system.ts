@@ -64,11 +64,11 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
       concurrency: 2 * nodes,
       operationTimeoutMs: 5000,
     }),
-    createEnvironment: ({ seed, members, workloadOptions }) => {
+    createEnvironment: ({ seed, members, options }) => {
       const setUp =
         workload.setUp?.(
           members.map(({ name }) => name),
-          workloadOptions,
+          options,
         ) ?? []
       return processEnvironment({ argv, seed, setUp })
     },

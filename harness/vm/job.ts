@@ -26,7 +26,7 @@ export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Distur
 
 /** What `TestRun` and the workload read. The rest names a run, or says how its schedule was made and how it is judged. */
 const EXECUTED_FIELDS = [
-  ...(['system', 'systemOptions', 'workload', 'workloadOptions', 'seed', 'timeLimitS'] as const),
+  ...(['system', 'options', 'workload', 'seed', 'timeLimitS'] as const),
   ...(['rate', 'concurrency', 'placement', 'operationTimeoutMs', 'lenientFaults'] as const),
 ] satisfies (keyof RunRecord)[]
 

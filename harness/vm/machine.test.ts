@@ -73,7 +73,7 @@ describe('a job', () => {
 })
 
 test('options of clients need no snapshot of their own, and options of servers do', () => {
-  const { systemOptions: options, members } = planRun(
+  const { options, members } = planRun(
     { ...request, options: { reads: 'serializable', snapshotCount: '7' } },
     catalog,
   )

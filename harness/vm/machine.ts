@@ -74,14 +74,21 @@ class MachineRun implements RunExecutor {
   private async prepareSnapshot(): Promise<Snapshot> {
     const { run, catalog, signal, printLine } = this.context
     const abilities = [...listAbilities(run, catalog)]
+    const system = find('system', catalog.systems, run.system)
     const snapshot = await ensureSnapshot({
-      ...{ ...this.host, catalog, signal, runId: run.id, systemName: run.system, nodes: run.nodes },
-      ...{
-        options: run.systemOptions,
-        version: run.systemVersion,
-        ...defined({ image: run.image }),
-      },
-      system: find('system', catalog.systems, run.system),
+      ...this.host,
+      catalog,
+      signal,
+      runId: run.id,
+      systemName: run.system,
+      nodes: run.nodes,
+      // Runs that differ only in the options of their workload share a snapshot.
+      options: Object.fromEntries(
+        Object.entries(run.options).filter(([name]) => name in system.options),
+      ),
+      version: run.systemVersion,
+      ...defined({ image: run.image }),
+      system,
       needs: { all: abilities },
       progress: this.options.progress ?? printLine,
     })

@@ -133,12 +133,12 @@ const OWN: ReadonlySet<string> = new Set(['version', 'id', 'startedAt', 'clockOr
 /** A plan as one level of fields with short texts. */
 const fieldsOf = (run: RunRecord | undefined): readonly (readonly [string, string])[] => {
   if (run === undefined) return []
-  const { schedule, members, environment, systemOptions, workloadOptions, claim, ...rest } = run
+  const { schedule, members, environment, options, claim, ...rest } = run
   const named = (group: string, values: Readonly<Record<string, string>>) =>
     Object.entries(values).map(([name, value]) => [`${group}.${name}`, value] as const)
   const fields = [
     ...Object.entries(rest).filter(([name]) => !OWN.has(name)),
-    ...named('options', { ...systemOptions, ...workloadOptions }),
+    ...named('options', options),
     ['members', members.map(({ name, role }) => `${name} (${role})`)],
     ['promised', claim.model],
     ['schedule', JSON.stringify(schedule)],

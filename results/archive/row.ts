@@ -57,7 +57,7 @@ export type RunRow = z.infer<typeof runRow>
 const planPart = runRecord.pick({
   ...{ startedAt: true, system: true, systemVersion: true, workload: true, faults: true },
   ...{ template: true, nodes: true, seed: true, timeLimitS: true, rate: true, concurrency: true },
-  ...{ systemOptions: true, workloadOptions: true, claim: true, environment: true },
+  ...{ options: true, claim: true, environment: true },
 })
 
 const verdictPart = z.object({
@@ -87,11 +87,10 @@ const refuseLink = (path: string): void => {
 
 const planned = (folder: string) => {
   const plan = readJson(join(folder, files.run), planPart)
-  const { systemOptions, workloadOptions, claim, environment, ...same } = plan
+  const { claim, environment, ...same } = plan
   return {
     id: basename(folder),
     ...same,
-    options: { ...systemOptions, ...workloadOptions },
     cluster: environment.cluster ?? 'containers',
     schism: environment.schism ?? '',
     promised: claim.model,
