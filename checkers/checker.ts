@@ -44,6 +44,16 @@ export const unknownCodes = [
   'fault-without-effect',
   /** The checker needs unique values, and one was written more than once. */
   'duplicate-writes',
+  /** The history lacks the end of the run: the run was killed or interrupted, it failed, or the file was cut off. */
+  'incomplete-run',
+  /** The system did not fully serve after the last heal, but the evidence is too weak for a violation. */
+  'not-recovered',
+  /** The system failed after faults that it does not claim to survive, such as the loss of most disks. */
+  'faults-beyond-tolerance',
+  /** The system failed while the host lacked processor time or memory. */
+  'starved-host',
+  /** A node was killed, and neither by a fault nor for lack of memory. */
+  'killed-from-outside',
 ] as const
 export type UnknownCode = (typeof unknownCodes)[number]
 
