@@ -22,14 +22,18 @@ import { abbreviateList, pluralize } from './shared/format.ts'
 
 const options = {
   negative: {
+    type: 'choice',
     summary: 'whether balances may be negative',
-    default: 'refused',
     choices: ['refused', 'allowed'],
+    default: 'refused',
   },
   total: {
+    type: 'integer',
     summary:
       'expected total of all balances, if the history does not show how accounts were opened',
-    default: 'the most frequent total',
+    min: Number.MIN_SAFE_INTEGER,
+    max: Number.MAX_SAFE_INTEGER,
+    usually: 'the most frequent total',
   },
 } as const
 

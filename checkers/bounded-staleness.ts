@@ -41,13 +41,19 @@ export default {
   configurable: defineOptions(
     {
       versions: {
+        type: 'integer',
         summary: 'a read may return one of the last N values; 1: only the last one',
-        default: 'any number',
-        least: 1,
+        min: 1,
+        max: 1_000_000_000,
+        usually: 'any number',
       },
       milliseconds: {
+        type: 'integer',
         summary: 'a read may return a value that was overwritten at most N ms ago',
-        default: 'any time',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        usually: 'any time',
       },
     },
     (bounds) => boundedStaleness(bounds),

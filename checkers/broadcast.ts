@@ -149,13 +149,18 @@ export default {
   configurable: defineOptions(
     {
       promise: {
+        type: 'choice',
         summary: 'guarantee to check',
-        default: 'reliable',
         choices: promises,
+        default: 'reliable',
       },
       'grace-ms': {
-        summary: 'time for nodes to deliver a message after another node has shown it, ms',
-        default: '0',
+        type: 'integer',
+        summary: 'time for nodes to deliver a message after another node has shown it',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        default: 0,
       },
     },
     ({ promise, 'grace-ms': graceMs }) => broadcastWith({ promise, graceMs }),

@@ -3,8 +3,10 @@
  * "unknown without a reason" cannot be written. Checkers read no clock: whoever calls them passes
  * the limits as a function, so the same history and the same limits give the same verdict.
  */
+
 import type { Call, History } from './history/history.ts'
 import type { Model } from './model.ts'
+import type { DeclaredValues, OptionDeclarations } from './options.ts'
 
 /** One proven departure from what was promised. */
 export interface Anomaly {
@@ -87,18 +89,6 @@ export interface Checker<C extends Call = Call> {
   readonly model?: Model
 }
 
-/** An option of a checker, as `--option NAME=VALUE` gives it. */
-export interface CheckerOption {
-  /** One line for a list of options. */
-  readonly summary: string
-  /** The default: one of the values, or a description where no number is the default. */
-  readonly default: string
-  /** Allowed values. Absent: any whole number from `least` on. */
-  readonly choices?: readonly string[]
-  /** Defaults to 0; `Number.MIN_SAFE_INTEGER` allows negative numbers. */
-  readonly least?: number
-}
-
 /** What the objects held before the first operation: `initial` for every key, `initials` for single keys by name. */
 export interface InitialValues {
   readonly initial?: unknown
@@ -107,17 +97,14 @@ export interface InitialValues {
 
 /** The options of a checker, and how to make the checker from them. */
 export interface Configurable {
-  readonly options: Readonly<Record<string, CheckerOption>>
+  readonly options: OptionDeclarations
   /** Whether `configure` accepts initial values. */
   readonly begins: boolean
   /**
-   * The checker with these options and defaults for the others, or an error message.
+   * The checker with these values of its options.
    * @throws NotInModel for an initial value that the objects cannot hold
    */
-  readonly configure: (
-    given: Readonly<Record<string, string>>,
-    initial?: InitialValues,
-  ) => Checker | string
+  readonly configure: (values: DeclaredValues, initial?: InitialValues) => Checker
 }
 
 /** What a plug-in file in `checkers/` exports by default; its file name is the checker's name. */

@@ -88,14 +88,17 @@ export default {
   configurable: defineOptions(
     {
       initial: {
+        type: 'integer',
         summary: 'initial value',
-        default: '0',
-        least: Number.MIN_SAFE_INTEGER,
+        min: Number.MIN_SAFE_INTEGER,
+        max: Number.MAX_SAFE_INTEGER,
+        default: 0,
       },
       reads: {
+        type: 'choice',
         summary: 'check all reads, or only the last ones of each node after all adds',
-        default: 'all',
         choices: ['all', 'final'],
+        default: 'all',
       },
     },
     (options, beginning) => counterWith({ ...options, ...requireWholeNumbers(beginning) }),

@@ -170,16 +170,17 @@ export default {
   configurable: defineOptions(
     {
       delivery: {
+        type: 'choice',
         summary: 'whether a consumer may process a change twice',
-        default: 'exactly-once',
         choices: ['exactly-once', 'at-least-once'],
+        default: 'exactly-once',
       },
       ...graceOption,
     },
     (given) =>
       deliveryWith({
-        delivery: given.delivery ?? 'exactly-once',
-        graceMs: given['grace-ms'] ?? GRACE_MS,
+        delivery: given.delivery,
+        graceMs: given['grace-ms'],
       }),
   ),
 } satisfies CheckerPlugin

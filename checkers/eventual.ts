@@ -192,13 +192,18 @@ export default {
   configurable: defineOptions(
     {
       'grace-ms': {
-        summary: 'time for replicas to converge after the last update and fault, ms',
-        default: '0',
+        type: 'integer',
+        summary: 'time for replicas to converge after the last update and fault',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        default: 0,
       },
       order: {
+        type: 'choice',
         summary: 'order in which replicas may apply updates: that of real time, or any',
-        default: 'realtime',
         choices: ['realtime', 'any'],
+        default: 'realtime',
       },
     },
     ({ 'grace-ms': graceMs, order }) => eventualWith({ graceMs, order }),

@@ -153,16 +153,24 @@ export default {
   configurable: defineOptions(
     {
       appends: {
+        type: 'choice',
         summary: 'whether a record may be in a file twice',
-        default: 'at-least-once',
         choices: ['at-least-once', 'exactly-once'],
+        default: 'at-least-once',
       },
-      'stale-ms': { summary: 'how long reads may miss an acknowledged mutation', default: '0' },
+      'stale-ms': {
+        type: 'integer',
+        summary: 'how long reads may miss an acknowledged mutation',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        default: 0,
+      },
     },
     (given) =>
       fileContentsWith({
-        appends: given.appends ?? 'at-least-once',
-        staleMs: given['stale-ms'] ?? 0,
+        appends: given.appends,
+        staleMs: given['stale-ms'],
       }),
   ),
 } satisfies CheckerPlugin

@@ -70,5 +70,5 @@ export const jobOutputWith = (graceMs: number): Checker =>
 export default {
   summary: 'every accepted job finishes, with the output of a sequential run',
   check: jobOutputWith(GRACE_MS),
-  configurable: defineOptions(graceOption, (given) => jobOutputWith(given['grace-ms'] ?? GRACE_MS)),
+  configurable: defineOptions(graceOption, (given) => jobOutputWith(given['grace-ms'])),
 } satisfies CheckerPlugin

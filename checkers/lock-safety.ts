@@ -56,14 +56,19 @@ export default {
   configurable: defineOptions(
     {
       'lease-ms': {
-        summary: 'longest time for which an acquire holds the lock, from its invocation, ms',
-        default: 'its ttlMs, else until released',
+        type: 'integer',
+        summary: 'longest time for which an acquire holds the lock, from its invocation',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        usually: 'its ttlMs, else until released',
       },
       holders: {
+        type: 'choice',
         summary:
           'one: two holders at a time are a violation; fenced: not if fencing tokens exclude one of them',
-        default: 'one',
         choices: ['one', 'fenced'],
+        default: 'one',
       },
     },
     ({ 'lease-ms': leaseMs, holders }) => lockSafetyWith({ leaseMs, holders }),

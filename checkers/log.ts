@@ -36,9 +36,10 @@ import { defineChecker, makeVerdict } from './shared/define-checker.ts'
 
 const options = {
   transactions: {
+    type: 'choice',
     summary: 'whether messages of others may be between those of a transaction',
-    default: 'interleaved',
     choices: ['interleaved', 'isolated'],
+    default: 'interleaved',
   },
 } as const
 

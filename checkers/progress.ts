@@ -348,10 +348,14 @@ export default {
   configurable: defineOptions(
     {
       'within-ms': {
-        summary: 'longest time without an answer after the last fault, ms',
-        default: String(PATIENCE_MS),
+        type: 'integer',
+        summary: 'longest time without an answer after the last fault',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        default: PATIENCE_MS,
       },
     },
-    ({ 'within-ms': withinMs = PATIENCE_MS }) => progressWithin({ withinMs }),
+    ({ 'within-ms': withinMs }) => progressWithin({ withinMs }),
   ),
 } satisfies CheckerPlugin

@@ -120,7 +120,5 @@ const checkSteps = (
 export default {
   summary: 'every saga ends with all its steps done, or with all of them compensated',
   check: sagaOutcomeWith(GRACE_MS),
-  configurable: defineOptions(graceOption, (given) =>
-    sagaOutcomeWith(given['grace-ms'] ?? GRACE_MS),
-  ),
+  configurable: defineOptions(graceOption, (given) => sagaOutcomeWith(given['grace-ms'])),
 } satisfies CheckerPlugin

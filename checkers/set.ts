@@ -164,10 +164,11 @@ export default {
   configurable: defineOptions(
     {
       reads: {
+        type: 'choice',
         summary:
           'eventual: elements may appear late; linearizable: every read must contain all earlier elements',
-        default: 'eventual',
         choices: ['eventual', 'linearizable'],
+        default: 'eventual',
       },
     },
     ({ reads }, beginning) => {

@@ -24,20 +24,23 @@ import { QueueFlow } from './total-queue/flow.ts'
 
 const options = {
   delivery: {
+    type: 'choice',
     summary: 'whether an element may be dequeued more than once',
-    default: 'at-least-once',
     choices: ['at-least-once', 'exactly-once'],
+    default: 'at-least-once',
   },
   drained: {
+    type: 'choice',
     summary:
       'shown: an element counts as lost only if the history shows that the queue was empty in the end',
-    default: 'shown',
     choices: ['shown', 'assumed'],
+    default: 'shown',
   },
   indeterminate: {
+    type: 'choice',
     summary: 'whether a dequeue with an unknown outcome may have removed an element',
-    default: 'may-take',
     choices: ['may-take', 'takes-nothing'],
+    default: 'may-take',
   },
 } as const
 

@@ -98,10 +98,19 @@ export default {
   check: watch,
   configurable: defineOptions(
     {
-      promise: { summary: 'guarantee to check', default: 'complete', choices: watchPromises },
+      promise: {
+        type: 'choice',
+        summary: 'guarantee to check',
+        choices: watchPromises,
+        default: 'complete',
+      },
       'grace-ms': {
-        summary: 'time for a watch to report a change without faults, ms',
-        default: '10000',
+        type: 'integer',
+        summary: 'time for a watch to report a change without faults',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        default: 10_000,
       },
     },
     ({ promise, 'grace-ms': graceMs }) => watchWith({ promise, graceMs }),

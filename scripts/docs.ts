@@ -2,9 +2,16 @@
  * The generated pages of docs/, and the generated tables of its other pages, made from the catalog, the findings, the commands
  * and the schemas so that they cannot go stale: `npx tsx scripts/docs.ts`
  */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import {
+  describeDefault,
+  describeExpected,
+  type OptionDeclaration,
+  type OptionDeclarations,
+} from '../checkers/options.ts'
 import { type Catalog, loadCatalog } from '../harness/catalog.ts'
 import { supportedWorkloads } from '../harness/run/plan.ts'
 import {
@@ -46,14 +53,61 @@ const describePlugIns = (catalog: Catalog): string => {
       ]),
     ),
     '',
+    // reference-systems.md has the options of the systems that have a program.
+    ...foldOptions('systems', catalog.systems, ({ program, options }) =>
+      program === undefined ? options : undefined,
+    ),
     ...fold('workloads', catalog.workloads),
+    ...foldOptions('workloads', catalog.workloads, ({ options }) => options),
     ...fold('workloads for Maelstrom programs', catalog.programWorkloads),
+    ...foldOptions(
+      'workloads for Maelstrom programs',
+      catalog.programWorkloads,
+      ({ options }) => options,
+    ),
     ...fold('faults', catalog.faults),
     ...fold('templates of fault schedules', catalog.templates),
     ...fold('checkers', catalog.checkers),
+    ...foldOptions('checkers', catalog.checkers, ({ configurable }) => configurable?.options),
     ...fold('models', catalog.models),
     ...fold('clients for systems of your own', catalog.protocols),
+    ...foldOptions('clients', catalog.protocols, ({ options }) => options),
   ].join('\n')
+}
+
+/** The cells of a table for an option: name, meaning, values and default. */
+const describeOption = (name: string, option: OptionDeclaration): readonly string[] => [
+  `\`${name}\``,
+  option.summary,
+  describeExpected(option),
+  describeDefault(option) ?? '',
+]
+
+/** The options of all plug-ins of one kind. Plug-ins that declare the same option share a row. */
+const foldOptions = <P>(
+  kind: string,
+  plugIns: ReadonlyMap<string, P>,
+  optionsOf: (plugIn: P) => OptionDeclarations | undefined,
+): readonly string[] => {
+  const rows = new Map<string, { readonly owners: string[]; readonly cells: readonly string[] }>()
+  for (const [owner, plugIn] of plugIns)
+    for (const [name, option] of Object.entries(optionsOf(plugIn) ?? {})) {
+      const cells = describeOption(name, option)
+      const row = rows.get(cells.join()) ?? { owners: [], cells }
+      row.owners.push(owner)
+      rows.set(cells.join(), row)
+    }
+  return [
+    `<details><summary>options of ${kind}</summary>`,
+    '',
+    ...formatTable(
+      [kind, 'option', 'meaning', 'values', 'default'],
+      [...rows.values()].map(({ owners, cells }) => [owners.join(', '), ...cells]),
+    ),
+    '',
+    '</details>',
+    '',
+  ]
 }
 
 /** What `npm run bench -- faults --write` measured: fault → median of its latencies to install, ms. */
@@ -81,10 +135,11 @@ const describeTemplates = ({ templates }: Catalog): string =>
     ),
     '',
     ...formatTable(
-      ['template', 'parameter', 'meaning', 'default'],
+      ['template', 'parameter', 'meaning', 'values', 'default'],
       [...templates].flatMap(([name, { parameters }]) =>
         Object.entries(parameters).map(([key, parameter]) => [
-          ...[`\`${name}\``, `\`${key}\``, parameter.summary, parameter.default],
+          `\`${name}\``,
+          ...describeOption(key, parameter),
         ]),
       ),
     ),

@@ -16,20 +16,20 @@ import { root } from './setup.mjs'
 /** Longer than a leader's lease in Patroni, and than its standbys need to promote one of them. */
 const longIsolation = '--template isolate-leader-then-heal:for=20,times=1'
 /** Commits that wait for a standby longer than that are cancelled by their clients. */
-const cancelled = '--option replication=synchronous --option cancelAfterMs=500'
+const cancelled = '--option replication=synchronous --option cancel-after-ms=500'
 /** Long enough for three nodes to agree who begins and to serve again. */
 const killAll = '--template kill-all-quickly:up=12,times=2'
 
 /** Reads of several keys in one snapshot, by many, while others commit; a lease that no busy machine outlasts. */
 const longFork =
-  '--workload long-fork --rate 4000 --option replication=synchronous --option isolation=repeatable-read --option leaseS=30'
+  '--workload long-fork --rate 4000 --option replication=synchronous --option isolation=repeatable-read --option lease-s=30'
 const allWait = `${longFork} --concurrency 30 --option group-size=8`
 const someWait = `${longFork} --concurrency 20 --option group-size=4 --option waits=some --faults slow`
 /** Lists that are still read when a partition is over. */
 const longLists = '--rate 60 --option writes-per-key=2000'
 
 /** Members that miss many writes need a snapshot. */
-const watches = '--workload watch --faults partition --option snapshotCount=100'
+const watches = '--workload watch --faults partition --option snapshot-count=100'
 
 /** Each row: its name, what must come out, and what `schism test` is asked. */
 const table = `
@@ -72,12 +72,12 @@ patroni-long-fork-primary | valid | postgres-replicated ${allWait}
 patroni-long-fork-some-wait | violation | postgres-replicated ${someWait} --option reads=own
 patroni-long-fork-some-wait-primary | valid | postgres-replicated ${someWait}
 mariadb-repeatable-read | keeps read-committed, breaks repeatable-read | mariadb --workload list-append --faults kill,pause
-mariadb-snapshots | keeps snapshot-isolation, breaks repeatable-read | mariadb --workload list-append --faults kill,pause --option snapshotIsolation=on
+mariadb-snapshots | keeps snapshot-isolation, breaks repeatable-read | mariadb --workload list-append --faults kill,pause --option snapshot-isolation=on
 mariadb-serializable | keeps serializable | mariadb --workload list-append --faults kill,pause --option isolation=serializable
 mariadb-replica-reads | keeps read-committed, breaks strong-session-serializable | mariadb --workload list-append --nodes 2 --option isolation=serializable --option reads=replica
 galera | keeps read-committed, breaks snapshot-isolation | galera --workload list-append
 galera-stale | violation | galera --workload register
-galera-sync-wait | valid | galera --workload register --option syncWait=15
+galera-sync-wait | valid | galera --workload register --option sync-wait=15
 galera-kill-all-flush-0 | violation | galera --workload set ${killAll} --option flush=0
 galera-kill-all | valid | galera --workload set ${killAll}
 galera-power-flush-2 | violation | galera --workload set --faults lose-unsynced --option flush=2

@@ -2,10 +2,13 @@
  * The generated part of docs/reference-systems.md: every reference system with its claims, options and seeded bugs, and how
  * fast a hunt found each bug, from the records under corpus/findings/.
  */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { describeDefault, describeExpected } from '../checkers/options.ts'
 import type { Catalog } from '../harness/catalog.ts'
+import { defaultsOf } from '../harness/define.ts'
 import type { Claim, System } from '../harness/plugin/system.ts'
 import {
   type ContainersRecord,
@@ -96,10 +99,8 @@ export const describeReferences = async (catalog: Catalog): Promise<string> => {
 const describeSystem = ({ summary }: System): string =>
   summary.replace(/; optional seeded bugs$/, '')
 
-const listClaims = (system: System): readonly Claim[] => {
-  const defaults = Object.entries(system.options).map(([name, option]) => [name, option.default])
-  return Object.values(system.claims(Object.fromEntries(defaults)))
-}
+const listClaims = (system: System): readonly Claim[] =>
+  Object.values(system.claims(defaultsOf(system.options)))
 
 const summarize = (systems: SeededBugs): string => {
   const all = [...systems].flatMap(([name, bugs]) =>
@@ -126,8 +127,9 @@ const describeReference = (
   const options = Object.entries(system.options)
     .filter(([option]) => option !== 'bug')
     .map(
-      ([option, { default: value, summary }]) =>
-        `- \`--option ${option}=\`: ${summary}. Default: \`${value}\`.`,
+      ([option, declared]) =>
+        `- \`--option ${option}=\`: ${declared.summary}. Values: ${describeExpected(declared)}. ` +
+        `Default: \`${describeDefault(declared)}\`.`,
     )
   return [
     ...['', `### ${name}`, ''],

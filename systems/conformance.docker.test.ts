@@ -27,11 +27,13 @@ const { systems } = await loadCatalog()
  * Systems of our own share what runs them in containers, so these stand for all: each takes half a minute. With
  * the options that keep a busy machine from changing leaders by itself.
  */
-const examples: Readonly<Record<string, OptionValues>> = { raft: { electionMs: '1000' } }
+const examples: Readonly<Record<string, OptionValues>> = { raft: { 'election-ms': 1000 } }
 /** Longer timeouts, so that a busy machine does not make a system give up or fail over by itself. */
-const patient: Readonly<Record<string, OptionValues>> = { tarantool: { synchroTimeoutMs: '20000' } }
+const patient: Readonly<Record<string, OptionValues>> = {
+  tarantool: { 'synchro-timeout-ms': 20000 },
+}
 /** What lets every node read what was acknowledged, where that is not stock. */
-const everyNodeReads: Readonly<Record<string, OptionValues>> = { galera: { syncWait: '15' } }
+const everyNodeReads: Readonly<Record<string, OptionValues>> = { galera: { 'sync-wait': 15 } }
 /** Systems whose primary stays the same, even when it is killed. */
 const withoutFailover: ReadonlySet<string> = new Set(['tarantool'])
 const tested = [...systems].filter(

@@ -23,21 +23,37 @@ export default defineWorkload({
   client: 'bank',
   safe: ['read'],
   options: {
-    accounts: { summary: 'number of accounts', default: '8', drawn: ['3', '8'] },
-    balance: { summary: 'initial balance of each account', default: '10' },
-    'max-transfer': { summary: 'largest amount of a transfer', default: '5' },
+    accounts: {
+      type: 'integer',
+      summary: 'number of accounts',
+      min: 2,
+      max: 1000,
+      default: 8,
+      drawn: [3, 8],
+    },
+    balance: {
+      type: 'integer',
+      summary: 'initial balance of each account',
+      min: 1,
+      max: 1_000_000_000,
+      default: 10,
+    },
+    'max-transfer': {
+      type: 'integer',
+      summary: 'largest amount of a transfer',
+      min: 1,
+      max: 1_000_000_000,
+      default: 5,
+    },
   },
   plan({ random, options }) {
-    const accounts = Array.from(
-      { length: Math.max(2, Number(options.accounts)) },
-      (_, n) => `a${n + 1}`,
-    )
-    const balance = Number(options.balance)
+    const accounts = Array.from({ length: options.accounts }, (_, n) => `a${n + 1}`)
+    const balance = options.balance
     const open: BankCall = {
       f: 'open',
       value: Object.fromEntries(accounts.map((account) => [account, balance])),
     }
-    const most = Math.max(1, Number(options['max-transfer']))
+    const most = options['max-transfer']
     return {
       generator: phases(
         untilOk(repeat(open)),

@@ -27,20 +27,32 @@ export default defineWorkload({
   safe: ['read'],
   options: {
     promise: {
+      type: 'choice',
       summary: 'guarantee to test; all: one channel for each guarantee',
-      default: 'all',
       choices: ['all', ...promises],
+      default: 'all',
     },
-    'settle-ms': { summary: 'pause before the final reads, ms', default: '2000' },
+    'settle-ms': {
+      type: 'integer',
+      summary: 'pause before the final reads',
+      unit: 'ms',
+      min: 0,
+      max: 3_600_000,
+      default: 2000,
+    },
     'grace-ms': {
-      summary: 'time for nodes to deliver a message after another node has shown it, ms',
-      default: '1000',
+      type: 'integer',
+      summary: 'time for nodes to deliver a message after another node has shown it',
+      unit: 'ms',
+      min: 0,
+      max: 3_600_000,
+      default: 1000,
     },
   },
   plan({ random, options }) {
     const channels = promises.filter((one) => options.promise === 'all' || options.promise === one)
-    const graceMs = Number(options['grace-ms'])
-    const settleNs = milliseconds(Number(options['settle-ms']))
+    const graceMs = options['grace-ms']
+    const settleNs = milliseconds(options['settle-ms'])
     const read = (channel: BroadcastPromise): BroadcastCall => ({
       f: 'read',
       key: channel,

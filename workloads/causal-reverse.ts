@@ -13,9 +13,17 @@ export default defineWorkload({
     'keys written one after another: does any read miss an earlier write but see a later one?',
   client: 'rw-register',
   safe: [],
-  options: { window: { summary: 'number of latest keys that a read returns', default: '10' } },
+  options: {
+    window: {
+      type: 'integer',
+      summary: 'number of latest keys that a read returns',
+      min: 2,
+      max: 1000,
+      default: 10,
+    },
+  },
   plan({ random, options }) {
-    const window = Math.max(2, Number(options.window))
+    const window = options.window
     const chance = stream(random.fork('causal-reverse').seed)
     return {
       generator: iterateRandomly<number, RwRegisterCall>(chance, 0, (draws, next) => {

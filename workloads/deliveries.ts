@@ -13,12 +13,12 @@ export default defineWorkload({
   safe: ['read'],
   options: { 'threads-per-key': threadsPerKey, 'grace-ms': graceOption },
   plan({ random, options, claimed }) {
-    const graceMs = Number(options['grace-ms'])
+    const graceMs = options['grace-ms']
     const delivery = claimed === 'at-least-once' ? claimed : 'exactly-once'
     return {
       generator: drawPerKey<DeliveryCall>(
         random,
-        { threads: Number(options['threads-per-key']), calls: 50 },
+        { threads: options['threads-per-key'], calls: 50 },
         (draws, id) => {
           const kind = draws.int(0, 9)
           if (kind < 2) return { f: 'read', value: null }

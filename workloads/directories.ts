@@ -15,14 +15,17 @@ export default defineWorkload({
   options: {
     'threads-per-key': threadsPerKey,
     'ops-per-key': {
+      type: 'integer',
       summary: 'operations on two directories before their threads use new ones',
-      default: '40',
+      min: 1,
+      max: 1_000_000_000,
+      default: 40,
     },
   },
   plan: ({ random, options }) => ({
     generator: drawPerKey<DirectoryCall>(
       random,
-      { threads: Number(options['threads-per-key']), calls: Number(options['ops-per-key']) },
+      { threads: options['threads-per-key'], calls: options['ops-per-key'] },
       (draws, file) => {
         const [kind, from, further] = [draws.int(0, 4), draws.int(0, 3), draws.int(1, 3)]
         if (kind === 0 || file === 1) return { f: 'create', value: [PATHS[from]!, file] }

@@ -13,9 +13,17 @@ export default defineWorkload({
     'rows that are always written together: does any read see half a transaction, or an aborted one?',
   client: 'rw-register',
   safe: [],
-  options: { rows: { summary: 'rows that each transaction writes', default: '4' } },
+  options: {
+    rows: {
+      type: 'integer',
+      summary: 'rows that each transaction writes',
+      min: 2,
+      max: 1000,
+      default: 4,
+    },
+  },
   plan({ random, options }) {
-    const rows = Math.max(2, Number(options.rows))
+    const rows = options.rows
     const chance = stream(random.fork('dirty-read').seed)
     return {
       generator: iterateRandomly<number, RwRegisterCall>(chance, 1, (draws, fresh) => {

@@ -19,22 +19,29 @@ export default defineWorkload({
   options: {
     'threads-per-key': threadsPerKey,
     'ops-per-key': {
+      type: 'integer',
       summary: 'operations on a file before its threads use a new one',
-      default: '80',
+      min: 1,
+      max: 1_000_000_000,
+      default: 80,
     },
     'stale-ms': {
-      summary: 'with at-least-once: how long reads may miss an acknowledged mutation, ms',
-      default: '500',
+      type: 'integer',
+      summary: 'with at-least-once: how long reads may miss an acknowledged mutation',
+      unit: 'ms',
+      min: 0,
+      max: 3_600_000,
+      default: 500,
     },
   },
   plan({ random, options, claimed }) {
     const appends = ['exactly-once', 'linearizable'].includes(claimed)
       ? 'exactly-once'
       : 'at-least-once'
-    const staleMs = appends === 'exactly-once' ? 0 : Number(options['stale-ms'])
+    const staleMs = appends === 'exactly-once' ? 0 : options['stale-ms']
     const sharing = {
-      threads: Number(options['threads-per-key']),
-      calls: Number(options['ops-per-key']),
+      threads: options['threads-per-key'],
+      calls: options['ops-per-key'],
     }
     return {
       generator: drawPerKey<FileCall>(random, sharing, (draws, record, key) => {

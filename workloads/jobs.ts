@@ -11,21 +11,34 @@ export default defineWorkload({
   client: 'job',
   safe: ['read'],
   options: {
-    splits: { summary: 'input splits of a job', default: '3', drawn: ['2', '3', '5'] },
-    'reads-per-job': { summary: 'how often a client asks for the state of its job', default: '15' },
+    splits: {
+      type: 'integer',
+      summary: 'input splits of a job',
+      min: 1,
+      max: 100,
+      default: 3,
+      drawn: [2, 3, 5],
+    },
+    'reads-per-job': {
+      type: 'integer',
+      summary: 'how often a client asks for the state of its job',
+      min: 1,
+      max: 10_000,
+      default: 15,
+    },
     'grace-ms': graceOption,
   },
   plan({ random, options }) {
-    const graceMs = Number(options['grace-ms'])
+    const graceMs = options['grace-ms']
     return {
       generator: drawPerKey<JobCall>(
         random,
-        { threads: 1, calls: 1 + Number(options['reads-per-job']) },
+        { threads: 1, calls: 1 + options['reads-per-job'] },
         (draws, nth) => {
           if (nth > 1) return { f: 'read', value: null }
           const drawSplit = () =>
             Array.from({ length: 4 }, () => WORDS[draws.int(0, WORDS.length - 1)]).join(' ')
-          return { f: 'submit', value: Array.from({ length: Number(options.splits) }, drawSplit) }
+          return { f: 'submit', value: Array.from({ length: options.splits }, drawSplit) }
         },
       ),
       final: readUntilSettled<JobCall>(graceMs, ({ state }: JobStatus) => state !== 'running'),

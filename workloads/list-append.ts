@@ -24,7 +24,7 @@ export default defineWorkload({
     ...transactionOptions,
   },
   plan({ random, options, claimed }) {
-    const level = chosenLevel(options.level!, claimed)
+    const level = chosenLevel(options.level, claimed)
     return {
       generator: transactions<ListAppendOperation>(
         stream(random.fork('list-append').seed),

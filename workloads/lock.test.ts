@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { milliseconds, seconds } from '../harness/clock.ts'
 import { timeLimit } from '../harness/generators/index.ts'
+import type { OptionValues } from '../harness/index.ts'
 import { DefiniteError, type LockCall, random } from '../harness/index.ts'
 import type { Generator } from '../harness/plugin/generator.ts'
 import { simulate } from '../harness/testing/simulate.ts'
@@ -11,7 +12,7 @@ const defaults = Object.fromEntries(
 )
 
 /** A lock server on the simulated clock; `forgetful` ones grant for half as long as they say. */
-const run = async (options: Record<string, string>, server: 'sound' | 'forgetful' = 'sound') => {
+const run = async (options: OptionValues, server: 'sound' | 'forgetful' = 'sound') => {
   const plan = lock.plan({
     random: random(1),
     threads: 3,
@@ -63,7 +64,7 @@ test('a lock that is granted for less than it says has two holders', async () =>
 })
 
 test('a holder that stalls beyond its lease is one of two, unless it looks at the time', async () => {
-  const stalls = { 'stall-ms': '3000' }
+  const stalls = { 'stall-ms': 3000 }
   const ignored = await run({ ...stalls, lease: 'ignored' })
   expect(ignored.verdict).toMatchObject({ valid: false, anomalies: [{ type: 'two-holders' }] })
   const obeyed = await run({ ...stalls, lease: 'obeyed' })
@@ -71,7 +72,7 @@ test('a holder that stalls beyond its lease is one of two, unless it looks at th
 })
 
 test('several locks are held side by side', async () => {
-  const { verdict, acquired } = await run({ locks: '2' })
+  const { verdict, acquired } = await run({ locks: 2 })
   expect(verdict.valid).toBe(true)
   expect(new Set(acquired.map(({ key }) => key)).size).toBe(2)
 })

@@ -46,7 +46,7 @@ const judge = async (fault: Fault) => {
   const plan = workload.plan({
     random: random(1),
     threads: 3,
-    options: { partitions: '2', commits: 'yes', 'read-ms': '20000' },
+    options: { partitions: 2, commits: true, 'read-ms': 20000 },
     claimed: 'eventual',
   })
   const log = new Log(fault)

@@ -30,24 +30,40 @@ const TRIES = 20
 /** One call of so many is an assignment to an earlier offset. */
 const CALLS_PER_ASSIGNMENT = 60
 
+export const logOptions = {
+  partitions: {
+    type: 'integer',
+    summary: 'number of partitions',
+    min: 1,
+    max: 1000,
+    default: 2,
+    drawn: [1, 4],
+  },
+  commits: {
+    type: 'flag',
+    summary: 'whether one client polls in a consumer group and commits its offsets',
+    default: false,
+  },
+  'read-ms': {
+    type: 'integer',
+    summary: 'time for reading all partitions at the end',
+    unit: 'ms',
+    min: 1,
+    max: 3_600_000,
+    default: 60_000,
+  },
+} as const
+
 export default defineWorkload({
   summary: 'a log with partitions: are messages lost, repeated, skipped or out of order?',
   client: 'log',
   safe: ['assign', 'subscribe', 'poll'],
-  options: {
-    partitions: { summary: 'number of partitions', default: '2', drawn: ['1', '4'] },
-    commits: {
-      summary: 'whether one client polls in a consumer group and commits its offsets',
-      default: 'no',
-      choices: ['no', 'yes'],
-    },
-    'read-ms': { summary: 'time for reading all partitions at the end, ms', default: '60000' },
-  },
+  options: logOptions,
   plan({ random, options }) {
-    const partitions = Array.from({ length: Number(options.partitions) }, (_, number) => number)
+    const partitions = Array.from({ length: options.partitions }, (_, number) => number)
     const chance = stream(random.fork('log').seed)
     const others = exchange({ chance, partitions, fresh: 0, positions: new Map() })
-    const commits = options.commits === 'yes'
+    const commits = options.commits
     return {
       generator: commits
         ? reserve([[1, consumeInGroup({ f: 'subscribe', value: partitions })]], others)
@@ -55,7 +71,7 @@ export default defineWorkload({
       final: phases(
         reserve([[1, sequence(...partitions.map(sendLast))]], done),
         timeLimit(
-          milliseconds(Number(options['read-ms'])),
+          milliseconds(options['read-ms']),
           eachThread(readAll(partitions, begin(partitions))),
         ),
       ),

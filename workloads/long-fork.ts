@@ -14,10 +14,17 @@ export default defineWorkload({
   client: 'rw-register',
   safe: [],
   options: {
-    'group-size': { summary: 'keys that are read together', default: '2', drawn: ['2', '3'] },
+    'group-size': {
+      type: 'integer',
+      summary: 'keys that are read together',
+      min: 2,
+      max: 100,
+      default: 2,
+      drawn: [2, 3],
+    },
   },
   plan({ random, options }) {
-    const size = Math.max(2, Number(options['group-size']))
+    const size = options['group-size']
     const chance = stream(random.fork('long-fork').seed)
     return {
       generator: iterateRandomly<number, RwRegisterCall>(chance, 0, (draws, next) => {

@@ -18,12 +18,24 @@ export default defineWorkload({
   client: 'list-append',
   safe: [],
   options: {
-    lists: { summary: 'lists that are read together', default: '3' },
-    'appends-per-list': { summary: 'appends before new lists are used', default: '50' },
+    'group-size': {
+      type: 'integer',
+      summary: 'lists that are read together',
+      min: 1,
+      max: 100,
+      default: 3,
+    },
+    'appends-per-list': {
+      type: 'integer',
+      summary: 'appends before new lists are used',
+      min: 1,
+      max: 1_000_000,
+      default: 50,
+    },
   },
   plan({ random, options }) {
-    const lists = Math.max(1, Number(options.lists))
-    const most = lists * Math.max(1, Number(options['appends-per-list']))
+    const lists = options['group-size']
+    const most = lists * options['appends-per-list']
     const chance = stream(random.fork('monotonic').seed)
     return {
       generator: iterateRandomly<number, MonotonicCall>(chance, 0, (draws, appended) => {

@@ -15,22 +15,25 @@ export default defineWorkload({
   client: 'multi-register',
   safe: [],
   options: {
-    registers: { summary: 'registers in a group', default: '4' },
+    registers: { type: 'integer', summary: 'registers in a group', min: 2, max: 100, default: 4 },
     'threads-per-key': {
+      type: 'integer',
       summary: 'client threads that share a group',
-      default: '5',
-      drawn: ['2', '5', '12'],
+      min: 1,
+      max: 10_000,
+      default: 5,
+      drawn: [2, 5, 12],
     },
     'ops-per-key': {
+      type: 'integer',
       summary: 'transactions on a group before its threads use a new one',
-      default: '100',
+      min: 1,
+      max: 1_000_000_000,
+      default: 100,
     },
   },
   plan({ random, options }) {
-    const names = Array.from(
-      { length: Math.max(2, Number(options.registers)) },
-      (_, n) => `r${n + 1}`,
-    )
+    const names = Array.from({ length: options.registers }, (_, n) => `r${n + 1}`)
     const transactions = (key: number) =>
       iterateRandomly<number, MultiRegisterCall>(
         stream(random.fork(`key ${key}`).seed),
@@ -46,8 +49,8 @@ export default defineWorkload({
         },
       )
     return {
-      generator: perKey<MultiRegisterCall>(Number(options['threads-per-key']), (key) =>
-        limit(Number(options['ops-per-key']), transactions(key)),
+      generator: perKey<MultiRegisterCall>(options['threads-per-key'], (key) =>
+        limit(options['ops-per-key'], transactions(key)),
       ),
       final: (keys) =>
         readKeys(keys.map((key): MultiRegisterCall => ({ f: 'txn', key, value: names.map(read) }))),

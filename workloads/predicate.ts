@@ -28,19 +28,20 @@ export default defineWorkload({
   options: {
     level: { ...levelOption('serializable'), drawn: ['claimed'] },
     order: {
+      type: 'choice',
       summary: 'whether transactions look for rows before they insert one, after it, or either',
-      default: 'look-first',
       choices: ['look-first', 'insert-first', 'either'],
+      default: 'look-first',
       drawn: ['look-first', 'either'],
     },
   },
   plan: ({ options, claimed }) => ({
     generator: iterate<number, PredicateCall>(0, (turn) => {
-      const steps = stepsOf(Math.floor(turn / STEPS), options.order!)
+      const steps = stepsOf(Math.floor(turn / STEPS), options.order)
       return [steps[turn % STEPS]!, turn + 1]
     }),
     checkers: {
-      predicate: predicateAt(chosenLevel(options.level!, claimed)),
+      predicate: predicateAt(chosenLevel(options.level, claimed)),
       stats: stats({ needs: ['insert', 'scan'] }),
     },
   }),

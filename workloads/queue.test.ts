@@ -10,7 +10,7 @@ const judge = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', claimed = 'e
   const plan = queue.plan({
     random: random(1),
     threads: 3,
-    options: { backlog: '10', 'drain-ms': '5000' },
+    options: { backlog: 10, 'drain-ms': 5000 },
     claimed,
   })
   const elements: number[] = []

@@ -17,23 +17,30 @@ export default defineWorkload({
   safe: ['dequeue'],
   options: {
     backlog: {
+      type: 'integer',
       summary: 'messages in the queue on average',
-      default: '50',
-      drawn: ['5', '500'],
+      min: 1,
+      max: 1_000_000,
+      default: 50,
+      drawn: [5, 500],
     },
     'drain-ms': {
-      summary: 'time for emptying the queue at the end, ms',
-      default: '90000',
+      type: 'integer',
+      summary: 'time for emptying the queue at the end',
+      unit: 'ms',
+      min: 1,
+      max: 3_600_000,
+      default: 90_000,
     },
   },
   plan: ({ random, options, claimed }) => ({
     generator: exchange({
       chance: stream(random.fork('queue').seed),
-      backlog: Number(options.backlog),
+      backlog: options.backlog,
       fresh: 0,
       size: 0,
     }),
-    final: timeLimit(milliseconds(Number(options['drain-ms'])), drain(0)),
+    final: timeLimit(milliseconds(options['drain-ms']), drain(0)),
     checkers: {
       'total-queue': totalQueueWith({
         delivery: claimed === 'linearizable' ? 'exactly-once' : 'at-least-once',

@@ -16,13 +16,19 @@ export default defineWorkload({
   safe: ['read'],
   options: {
     'threads-per-key': {
+      type: 'integer',
       summary: 'client threads that share a key',
-      default: '5',
-      drawn: ['2', '5', '12'],
+      min: 1,
+      max: 10_000,
+      default: 5,
+      drawn: [2, 5, 12],
     },
     'ops-per-key': {
+      type: 'integer',
       summary: 'operations on a key before its threads use a new one',
-      default: '150',
+      min: 1,
+      max: 1_000_000_000,
+      default: 150,
     },
   },
   plan({ random, options }) {
@@ -36,8 +42,8 @@ export default defineWorkload({
             : [{ f: 'read', value: null }, fresh],
       )
     return {
-      generator: perKey<ReadWriteCall>(Number(options['threads-per-key']), (key) =>
-        limit(Number(options['ops-per-key']), operations(key)),
+      generator: perKey<ReadWriteCall>(options['threads-per-key'], (key) =>
+        limit(options['ops-per-key'], operations(key)),
       ),
       final: (keys) =>
         readKeys(keys.map((key): ReadWriteCall => ({ f: 'read', key, value: null }))),

@@ -22,35 +22,52 @@ export default defineWorkload({
   safe: ['read'],
   options: {
     values: {
+      type: 'choice',
       summary: 'unique: every written value is new; few: one of five values',
-      default: 'unique',
       choices: ['unique', 'few'],
+      default: 'unique',
     },
     'threads-per-key': {
+      type: 'integer',
       summary: 'client threads that share a key',
-      default: '5',
-      drawn: ['2', '5', '12'],
+      min: 1,
+      max: 10_000,
+      default: 5,
+      drawn: [2, 5, 12],
     },
     'ops-per-key': {
+      type: 'integer',
       summary: 'operations on a key before its threads use a new one',
-      default: '150',
+      min: 1,
+      max: 1_000_000_000,
+      default: 150,
     },
-    'reads-per-write': { summary: 'reads for each write or compare-and-set', default: '1' },
+    'reads-per-write': {
+      type: 'integer',
+      summary: 'reads for each write or compare-and-set',
+      min: 0,
+      max: 1_000_000_000,
+      default: 1,
+    },
     'stale-ms': {
+      type: 'integer',
       summary:
-        'how old a value that a read returns may be since it was overwritten, ms; 0: linearizable',
-      default: '0',
+        'how old a value that a read returns may be since it was overwritten; 0: linearizable',
+      unit: 'ms',
+      min: 0,
+      max: 3_600_000,
+      default: 0,
     },
   },
   plan({ random, options }) {
     const unique = options.values !== 'few'
-    const milliseconds = Number(options['stale-ms'])
-    const generator = perKey<RegisterCall>(Number(options['threads-per-key']), (key) =>
+    const milliseconds = options['stale-ms']
+    const generator = perKey<RegisterCall>(options['threads-per-key'], (key) =>
       limit(
-        Number(options['ops-per-key']),
+        options['ops-per-key'],
         register({
           stream: stream(random.fork(`key ${key}`).seed),
-          reads: Number(options['reads-per-write']),
+          reads: options['reads-per-write'],
           unique,
           fresh: 1,
           seen: 0,

@@ -27,13 +27,17 @@ export default defineWorkload({
   safe: ['read'],
   options: {
     'settle-ms': {
-      summary: 'pause before the final reads, and then the time for replicas to converge, ms',
-      default: '2000',
+      type: 'integer',
+      summary: 'pause before the final reads, and then the time for replicas to converge',
+      unit: 'ms',
+      min: 0,
+      max: 3_600_000,
+      default: 2000,
     },
   },
   plan({ random, options }) {
     const chance = stream(random.fork('removable-set').seed)
-    const settleNs = milliseconds(Number(options['settle-ms']))
+    const settleNs = milliseconds(options['settle-ms'])
     return {
       generator: changes({ chance, fresh: 0, present: [] }),
       final: later(

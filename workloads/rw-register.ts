@@ -24,14 +24,15 @@ export default defineWorkload({
   options: {
     level: levelOption('claimed'),
     'version-order': {
+      type: 'choice',
       summary: 'additional assumption that determines the order of writes (docs/transactions.md)',
-      default: 'reads',
       choices: ['reads', ...sources],
+      default: 'reads',
     },
     ...transactionOptions,
   },
   plan({ random, options, claimed }) {
-    const level = chosenLevel(options.level!, claimed)
+    const level = chosenLevel(options.level, claimed)
     const known = sources.filter((source) => source === options['version-order'])
     return {
       generator: transactions<RwRegisterOperation>(

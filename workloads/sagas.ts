@@ -13,20 +13,23 @@ export default defineWorkload({
   safe: ['read'],
   options: {
     steps: {
+      type: 'integer',
       summary: 'half of the sagas are refused at one of the first so many steps',
-      default: '3',
+      min: 1,
+      max: 100,
+      default: 3,
     },
     'grace-ms': graceOption,
   },
   plan({ random, options }) {
-    const graceMs = Number(options['grace-ms'])
+    const graceMs = options['grace-ms']
     return {
       generator: drawPerKey<SagaCall>(random, { threads: 1, calls: 4 }, (draws, nth) => {
         if (nth > 1) return { f: 'read', value: null }
         return {
           f: 'start',
           value: {
-            refusedAt: draws.int(0, 1) === 0 ? null : draws.int(1, Number(options.steps)) - 1,
+            refusedAt: draws.int(0, 1) === 0 ? null : draws.int(1, options.steps) - 1,
           },
         }
       }),

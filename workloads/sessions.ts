@@ -31,17 +31,26 @@ export default defineWorkload({
   client: 'session',
   safe: ['read'],
   options: {
-    keys: { summary: 'registers in use at a time', default: '3', drawn: ['1', '3', '6'] },
+    keys: {
+      type: 'integer',
+      summary: 'registers in use at a time',
+      min: 1,
+      max: 10_000,
+      default: 3,
+      drawn: [1, 3, 6],
+    },
     'ops-per-key': {
+      type: 'integer',
       summary: 'operations after which a new register replaces the oldest',
-      default: '100',
+      min: 1,
+      max: 1_000_000_000,
+      default: 100,
     },
     'grace-ms': graceOption,
   },
   plan: ({ random, options, claimed }) => ({
     generator: iterateRandomly<number, ReadWriteCall>(stream(random.seed), 1, (draws, nth) => {
-      const key =
-        Math.floor(nth / Number(options['ops-per-key'])) + draws.int(1, Number(options.keys))
+      const key = Math.floor(nth / options['ops-per-key']) + draws.int(1, options.keys)
       return [
         draws.int(0, 2) === 0 ? { f: 'write', key, value: nth } : { f: 'read', key, value: null },
         nth + 1,
@@ -51,7 +60,7 @@ export default defineWorkload({
       untilAgreed<ReadWriteCall>({
         reads: listReads(keys),
         seen: String,
-        withinNs: milliseconds(Number(options['grace-ms'])),
+        withinNs: milliseconds(options['grace-ms']),
       }),
     checkers: {
       ...guarantees[claimed],

@@ -18,17 +18,24 @@ export default defineWorkload({
   safe: ['read'],
   options: {
     'adds-per-read': {
+      type: 'integer',
       summary: 'adds between two reads of the whole set',
-      default: '200',
-      drawn: ['10', '200'],
+      min: 1,
+      max: 1_000_000_000,
+      default: 200,
+      drawn: [10, 200],
     },
     'settle-ms': {
-      summary: 'time for replicas to converge at the end, ms',
-      default: '10000',
+      type: 'integer',
+      summary: 'time for replicas to converge at the end',
+      unit: 'ms',
+      min: 0,
+      max: 3_600_000,
+      default: 10_000,
     },
   },
   plan({ options, claimed }) {
-    const period = Number(options['adds-per-read']) + 1
+    const period = options['adds-per-read'] + 1
     const generator = iterate<readonly [turn: number, element: number], SetCall>(
       [1, 0],
       ([turn, element]) =>
@@ -41,7 +48,7 @@ export default defineWorkload({
       final: untilAgreed({
         reads: [read],
         seen: (elements) => unordered(elements as readonly number[]),
-        withinNs: milliseconds(Number(options['settle-ms'])),
+        withinNs: milliseconds(options['settle-ms']),
       }),
       checkers: {
         set: setWith({ linearizable: claimed === 'linearizable' }),

@@ -12,7 +12,7 @@ export default defineWorkload({
   plan: ({ random, options }) => ({
     generator: drawPerKey<WatchedRegisterCall>(
       random,
-      { threads: Number(options['threads-per-key']), calls: 300 },
+      { threads: options['threads-per-key'], calls: 300 },
       (draws, nth) =>
         draws.int(0, 3) === 0 ? { f: 'write', value: nth } : { f: 'read', value: null },
     ),

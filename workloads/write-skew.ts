@@ -27,7 +27,7 @@ export default defineWorkload({
       return [{ f: 'txn', value }, key + 1]
     }),
     checkers: {
-      'write-skew': writeSkewAt(chosenLevel(options.level!, claimed)),
+      'write-skew': writeSkewAt(chosenLevel(options.level, claimed)),
       stats: stats({ needs: ['txn'] }),
     },
   }),

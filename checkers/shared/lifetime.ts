@@ -4,8 +4,12 @@ import { GRACE_MS, type KeyHistory, type Step } from './rules.ts'
 
 export const graceOption = {
   'grace-ms': {
+    type: 'integer',
     summary: 'how long work may go on after the last fault',
-    default: String(GRACE_MS),
+    unit: 'ms',
+    min: 0,
+    max: 86_400_000,
+    default: GRACE_MS,
   },
 } as const
 

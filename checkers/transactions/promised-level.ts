@@ -8,11 +8,13 @@ const transactional: Readonly<Record<string, string>> = {
 }
 
 /** The option by which a workload lets the level be chosen that its history is judged at. */
-export const levelOption = (usual: string) => ({
-  summary: 'the level of isolation that is judged; claimed: what the system promises',
-  default: usual,
-  choices: ['claimed', ...isolationLevels],
-})
+export const levelOption = (usual: string) =>
+  ({
+    type: 'choice',
+    summary: 'the level of isolation that is judged; claimed: what the system promises',
+    choices: ['claimed', ...isolationLevels],
+    default: usual,
+  }) as const
 
 /** The level that the value of this option asks for: `claimed` is what the system promises. */
 export const chosenLevel = (option: string, claimed: string): string =>

@@ -45,7 +45,7 @@ describe('a configuration', () => {
           system: 'raft',
           seeds: [8, 8],
           timeLimit: '90s',
-          options: { bug: 'RA3', snapshotAfter: 10 },
+          options: { bug: 'RA3', 'snapshot-after': 10 },
         },
         {
           system: 'raft',
@@ -64,8 +64,8 @@ describe('a configuration', () => {
       faults: 'kill,pause',
     })
     expect(cases[24]).toMatchObject({
-      name: 'raft no faults bug=RA3 snapshotAfter=10 seed 8 (runs.1)',
-      request: { timeLimitS: 90, options: { bug: 'RA3', snapshotAfter: '10' }, rate: 200 },
+      name: 'raft no faults bug=RA3 snapshot-after=10 seed 8 (runs.1)',
+      request: { timeLimitS: 90, options: { bug: 'RA3', 'snapshot-after': '10' }, rate: 200 },
       command: expect.stringContaining('--option bug=RA3'),
       workload: 'register',
     })

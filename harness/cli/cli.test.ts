@@ -113,7 +113,7 @@ describe('bad arguments: 254 and one line', () => {
     [
       'a parameter of a template that is out of range',
       ['test', 'etcd', '--template', 'flapping-leader:times=0'],
-      /times=0: expected times=a whole number from 1 to 100/,
+      /times=0: expected an integer from 1 to 100/,
     ],
     [
       'a template that takes too long',

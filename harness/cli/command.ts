@@ -6,7 +6,7 @@ import { defined } from '../../results/defined.ts'
 import { durationMs } from '../../results/duration.ts'
 import { type FormatName, formatNames, type ReadOptions } from '../../results/formats/format.ts'
 import { type ExitCode, UsageError } from '../errors.ts'
-import type { OptionValues } from '../plugin/options.ts'
+import type { OptionTexts } from '../plugin/options.ts'
 
 /** A command: a yargs module whose handler returns the exit code. */
 export interface Command {
@@ -164,7 +164,7 @@ export const parseBudget = (args: Arguments): { budgetMs: number; memoryBytes: n
 })
 
 /** Parses `name=value` pairs. @throws UsageError for anything else */
-export const parseOptionValues = (pairs: readonly string[]): OptionValues =>
+export const parseOptionValues = (pairs: readonly string[]): OptionTexts =>
   Object.fromEntries(
     pairs.map((pair) => {
       const at = pair.indexOf('=')

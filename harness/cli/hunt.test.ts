@@ -115,7 +115,7 @@ describe('a finding', () => {
     expect([0, 1, 2]).toContain(exitCode)
     expect(stderr).toMatch(/old\.json: found by schism 0\.0\.1; in version /)
     expect(stderr).toMatch(/old\.json: option colour=blue no longer exists: ignored/)
-    expect(stderr).toMatch(/old\.json: option snapshotAfter is new: using its default 100/)
+    expect(stderr).toMatch(/old\.json: option snapshot-after is new: using its default 100/)
   })
 })
 

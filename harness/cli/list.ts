@@ -2,16 +2,19 @@
  * `schism list`: lists all systems, workloads, faults, templates, checkers and models, and what this machine cannot
  * run.
  */
+
 import chalk from 'chalk'
+import {
+  describeDefault,
+  describeExpected,
+  type OptionDeclarations,
+} from '../../checkers/options.ts'
 import { defined } from '../../results/defined.ts'
 import { type Catalog, loadCatalog } from '../catalog.ts'
 import { missing } from '../cluster/docker/require-engine.ts'
 import { versionsOf } from '../cluster/versions.ts'
 import { type ExitCode, exitCodes } from '../errors.ts'
-import type { Options } from '../plugin/options.ts'
-import type { Template } from '../plugin/template.ts'
 import { supportedWorkloads } from '../run/plan.ts'
-import { describeRange } from '../schedule/template.ts'
 import { type Arguments, type Command, printJson } from './command.ts'
 
 export const listCommand: Command = {
@@ -28,8 +31,8 @@ interface Entry {
   readonly versions?: readonly string[]
   /** The reason why this machine cannot run it. */
   readonly unavailable?: string
-  readonly options?: Options
-  readonly parameters?: Template['parameters']
+  readonly options?: OptionDeclarations
+  readonly parameters?: OptionDeclarations
 }
 
 async function list(args: Arguments): Promise<ExitCode> {
@@ -74,6 +77,14 @@ const entriesOf = <P extends { readonly summary: string }, More extends object>(
   describe: (plugIn: P) => More,
 ) => [...plugIns].map(([name, plugIn]) => ({ name, summary: plugIn.summary, ...describe(plugIn) }))
 
+const describeOptions = (prefix: string, options: OptionDeclarations = {}): readonly string[] =>
+  Object.entries(options).map(([name, option]) => {
+    const usual = `default: ${describeDefault(option)}`
+    return option.type === 'choice'
+      ? `${prefix}${name}=${option.choices.join('|')} (${usual}): ${option.summary}`
+      : `${prefix}${name}=… (${usual}): ${option.summary}; ${describeExpected(option)}`
+  })
+
 const print = (kind: string, entries: readonly Entry[]): void => {
   console.log(chalk.bold(kind === 'programWorkloads' ? 'workloads for --program' : kind))
   const width = Math.max(...entries.map(({ name }) => name.length))
@@ -91,18 +102,8 @@ const print = (kind: string, entries: readonly Entry[]): void => {
       console.log(chalk.dim(`  ${' '.repeat(width)}    --workload ${workloads.join('|')}`))
     if (versions.length > 1)
       console.log(chalk.dim(`  ${' '.repeat(width)}    --version ${versions.join('|')}`))
-    for (const [option, { summary, choices, default: standard }] of Object.entries(options ?? {}))
-      console.log(
-        chalk.dim(
-          `  ${' '.repeat(width)}    --option ${option}=${choices?.join('|') ?? 'N'} (${standard}): ${summary}`,
-        ),
-      )
-    for (const [key, parameter] of Object.entries(parameters ?? {}))
-      console.log(
-        chalk.dim(
-          `  ${' '.repeat(width)}    ${key}=${parameter.default} (${describeRange(parameter)}): ${parameter.summary}`,
-        ),
-      )
+    const declared = [...describeOptions('--option ', options), ...describeOptions('', parameters)]
+    for (const line of declared) console.log(chalk.dim(`  ${' '.repeat(width)}    ${line}`))
     if (unavailable)
       console.log(`  ${' '.repeat(width)}  ${chalk.yellow(`not available: ${unavailable}`)}`)
   }

@@ -5,7 +5,7 @@ import { loadPlugIn } from '../catalog.ts'
 import { maelstromTypes, ReferenceNode } from '../cluster/processes/reference-node.ts'
 import { decodeMessage } from '../cluster/processes/wire.ts'
 import { type ExitCode, exitCodes, UsageError } from '../errors.ts'
-import { completeOptions } from '../run/plan.ts'
+import { parseOptions } from '../options.ts'
 import { type Arguments, type Command, parseOptionValues, valueOption } from './command.ts'
 
 export const nodeCommand: Command = {
@@ -44,7 +44,7 @@ async function serve(args: Arguments, signal: AbortSignal): Promise<ExitCode> {
   }
   const node = new ReferenceNode({
     ...{ system, dataType: maelstromTypes[workload]!, folder: process.env.SCHISM_DATA },
-    options: completeOptions(options, system.options),
+    options: parseOptions(system.options, options),
     print: (message) => process.stdout.write(`${JSON.stringify(message)}\n`),
   })
   try {

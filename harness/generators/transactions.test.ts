@@ -6,9 +6,9 @@ import { limit, type TransactionCall, transactionHabits, transactions } from './
 
 type Operation = readonly [f: 'r' | 'w', key: number, value: number | null]
 
-const run = async (options: Readonly<Record<string, string>>, count = 2000) => {
+const run = async (options: Partial<Parameters<typeof transactionHabits>[0]>, count = 2000) => {
   const habits = transactionHabits({
-    ...{ keys: '4', 'key-choice': 'exponential', 'txn-length': '4', 'writes-per-key': '20' },
+    ...{ keys: 4, 'key-choice': 'exponential', 'txn-length': 4, 'writes-per-key': 20 },
     ...options,
   })
   const history: History<TransactionCall<Operation>> = await simulate({
@@ -47,8 +47,8 @@ describe('transactions', () => {
   })
 
   test('choose all keys alike, or each twice as often as the one before it', async () => {
-    const shares = async (choice: string) => {
-      const all = (await run({ 'key-choice': choice, 'writes-per-key': '100000' })).flat()
+    const shares = async (choice: 'uniform' | 'exponential') => {
+      const all = (await run({ 'key-choice': choice, 'writes-per-key': 100000 })).flat()
       return [0, 1, 2, 3].map((key) => all.filter((one) => one[1] === key).length / all.length)
     }
     for (const share of await shares('uniform')) expect(share).toBeCloseTo(0.25, 1)

@@ -34,27 +34,46 @@ export interface TransactionalType<O> {
 
 /** The habits as options of a workload. */
 export const transactionOptions = {
-  keys: { summary: 'keys in use at a time', default: '10', drawn: ['3', '10'] },
+  keys: {
+    type: 'integer',
+    summary: 'keys in use at a time',
+    min: 1,
+    max: 10_000,
+    default: 10,
+    drawn: [3, 10],
+  },
   'key-choice': {
+    type: 'choice',
     summary: 'whether all keys are used alike, or each twice as often as the one before it',
-    default: 'exponential',
     choices: ['exponential', 'uniform'],
+    default: 'exponential',
     drawn: ['exponential', 'uniform'],
   },
   'txn-length': {
+    type: 'integer',
     summary: 'operations in a transaction at most',
-    default: '4',
-    drawn: ['2', '4', '8'],
+    min: 1,
+    max: 1000,
+    default: 4,
+    drawn: [2, 4, 8],
   },
-  'writes-per-key': { summary: 'writes to a key before a fresh one is used', default: '100' },
-} satisfies Options
+  'writes-per-key': {
+    type: 'integer',
+    summary: 'writes to a key before a fresh one is used',
+    min: 1,
+    max: 1_000_000_000,
+    default: 100,
+  },
+} as const satisfies Options
 
 /** The habits that values of these options stand for. */
-export const transactionHabits = (options: OptionValues): TransactionHabits => ({
-  keys: Number(options.keys),
-  writesPerKey: Number(options['writes-per-key']),
-  length: [1, Math.max(1, Number(options['txn-length']))],
-  choice: options['key-choice'] === 'uniform' ? 'uniform' : 'exponential',
+export const transactionHabits = (
+  options: OptionValues<typeof transactionOptions>,
+): TransactionHabits => ({
+  keys: options.keys,
+  writesPerKey: options['writes-per-key'],
+  length: [1, options['txn-length']],
+  choice: options['key-choice'],
 })
 
 /** Of more live keys only so many are drawn: the others would have a chance of less than one in 2^30. */
@@ -89,8 +108,7 @@ interface LiveKey {
   readonly written: number
 }
 
-const start = (wanted: number): State => {
-  const keys = Math.max(1, wanted)
+const start = (keys: number): State => {
   const live = Array.from({ length: keys }, (_, key) => ({ key, written: 0 }))
   return { live, fresh: keys }
 }

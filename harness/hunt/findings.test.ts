@@ -28,9 +28,9 @@ const folders = listFindings(root).filter(
 
 test('every seeded bug has one', () => {
   const seeded = [...catalog.systems].flatMap(([name, { program, options }]) =>
-    program === undefined
+    program === undefined || options.bug?.type !== 'choice'
       ? []
-      : (options.bug?.choices ?? []).filter((bug) => bug !== 'none').map((bug) => `${name}/${bug}`),
+      : options.bug.choices.filter((bug) => bug !== 'none').map((bug) => `${name}/${bug}`),
   )
   expect(seeded.length).toBeGreaterThan(80)
   const names = folders.map((folder) => folder.slice(root.length + 1))

@@ -27,7 +27,7 @@ const kill: PlannedEpisode = { at: 3, for: 2, fault: 'kill', plan: { targets: ['
 const runOf = (episodes: readonly PlannedEpisode[], calls: readonly PlannedCall[]): RunRecord => {
   const request = { system: 'raft', faults: [], cluster: 'sim' as const, seed: 1, rate: 10 }
   const around = { nodes: 5, concurrency: 9, timeLimitS: 20, operationTimeoutMs: 2000 }
-  const run = planRun({ ...request, ...around, options: { snapshotAfter: '100' } }, catalog)
+  const run = planRun({ ...request, ...around, options: { 'snapshot-after': '100' } }, catalog)
   return withCalls(withEpisodes(run, episodes), calls)
 }
 const run = runOf([kill], [call(2, 1), call(2.5, 6), call(8, 3)])
@@ -85,8 +85,8 @@ test('a fault on some packets can become one on all packets', () => {
 })
 
 test('options that hunts vary get smaller, the smallest first, and others stay', () => {
-  const values = smallerOptions(run, raft).map(({ options }) => options.snapshotAfter)
-  const drawn = raft.options.snapshotAfter!.drawn!.map(Number).filter((value) => value < 100)
+  const values = smallerOptions(run, raft).map(({ options }) => options['snapshot-after'])
+  const drawn = raft.options['snapshot-after']!.drawn!.map(Number).filter((value) => value < 100)
   expect(values.slice(0, drawn.length).map(Number)).toEqual(drawn.toSorted((a, b) => a - b))
 })
 

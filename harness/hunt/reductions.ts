@@ -3,10 +3,12 @@
  * targets, shorter faults or less waiting. They do not check whether a variant still shows the violation.
  */
 
+import { formatOption } from '../../checkers/options.ts'
 import type { Json } from '../../checkers/shared/fault-events.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-spec.ts'
 import type { ExecutedSchedule, PlannedCall, PlannedEpisode } from '../../results/schedule.ts'
+import { readOwnOptions } from '../options.ts'
 import type { Random } from '../plugin/random.ts'
 import type { System } from '../plugin/system.ts'
 import type { Violation } from './violation.ts'
@@ -191,13 +193,20 @@ export const fewerNodes = (run: RunRecord, system: System): readonly RunRecord[]
     }))
 
 /** Variants with a smaller value for one option. For example, snapshots after fewer entries need fewer operations. */
-export const smallerOptions = (run: RunRecord, system: System): readonly RunRecord[] =>
-  Object.entries(system.options).flatMap(([name, { drawn = [] }]) =>
-    drawn
-      .filter((value) => Number(value) < Number(run.options[name]))
-      .toSorted((a, b) => Number(a) - Number(b))
-      .map((value) => ({ ...run, options: { ...run.options, [name]: value } })),
-  )
+export const smallerOptions = (run: RunRecord, system: System): readonly RunRecord[] => {
+  const values = readOwnOptions(system, run.options)
+  return Object.entries(system.options).flatMap(([name, option]) => {
+    const current = values[name]
+    if (!('min' in option) || typeof current !== 'number') return []
+    return (option.drawn ?? [])
+      .filter((value) => value < current)
+      .toSorted((a, b) => a - b)
+      .map((value) => ({
+        ...run,
+        options: { ...run.options, [name]: formatOption(option, value) },
+      }))
+  })
+}
 
 /**
  * Variants with times instead of triggers, as they happened, with the planned or with the actual targets. A trigger

@@ -8,7 +8,7 @@ import { type FindingPlan, findingFiles } from '../../results/finding.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import type { Catalog } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import type { OptionValues } from '../plugin/options.ts'
+import type { OptionTexts } from '../plugin/options.ts'
 import { planRun } from '../run/plan.ts'
 import { makeReplayRequest, readFinding } from '../run/request.ts'
 import { playTrial, type Trial } from './trial.ts'
@@ -31,7 +31,7 @@ export const replayFinding = async function* (
   finding: StoredFinding,
   catalog: Catalog,
   seeds: number,
-  options: OptionValues = {},
+  options: OptionTexts = {},
 ): AsyncGenerator<Trial> {
   const request = makeReplayRequest(finding, catalog)
   const asked = { ...request, cluster: 'sim' as const, options: { ...request.options, ...options } }

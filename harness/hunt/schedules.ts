@@ -5,11 +5,14 @@
  * from bugs, shortened to the run's length. Each kind finds bugs that the others miss: some bugs need a long fault, others
  * need two faults at the right moment.
  */
+
+import type { OptionValue } from '../../checkers/options.ts'
 import type { Json } from '../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
 import type { Fault } from '../plugin/fault.ts'
+import type { Option } from '../plugin/options.ts'
 import type { Random } from '../plugin/random.ts'
-import type { Parameter, Template, TemplateContext } from '../plugin/template.ts'
+import type { Template, TemplateContext } from '../plugin/template.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { generateSchedule, mayOverlap, withoutSurplus } from '../schedule/generate.ts'
 import { earliestStarts, round } from '../schedule/times.ts'
@@ -152,16 +155,13 @@ const drawFromTemplate = (
   return { episodes: [...endingInTime(episodes, timeLimitS)] }
 }
 
-/** A random value from a third to three times the default, scaled to the run's length. Switches are 0 or 1. */
-const drawParameter = (
-  { default: usual, from, to, whole }: Parameter,
-  scale: number,
-  random: Random,
-) => {
-  if (whole === true && to - from <= 1) return random.int(from, to)
-  const value = usual * scale * 3 ** (2 * random.float() - 1)
-  const few = whole === true ? Math.max(1, Math.round(value)) : round(value)
-  return Math.min(to, Math.max(from, few))
+/** A number is drawn from a third to three times its default, scaled to the run's length. A flag is on or off. */
+const drawParameter = (parameter: Option, scale: number, random: Random): OptionValue => {
+  if (parameter.type === 'flag') return random.int(0, 1) === 1
+  if (parameter.type !== 'integer' && parameter.type !== 'number') return parameter.default
+  const value = parameter.default * scale * 3 ** (2 * random.float() - 1)
+  const rounded = parameter.type === 'integer' ? Math.max(1, Math.round(value)) : round(value)
+  return Math.min(parameter.max, Math.max(parameter.min, rounded))
 }
 
 /** The episodes before the first one that cannot end in time. Later ones may depend on it. */

@@ -5,6 +5,7 @@
  */
 import fc from 'fast-check'
 import type { Anomaly, Verdict } from '../../checkers/checker.ts'
+import { formatOption, type OptionValue } from '../../checkers/options.ts'
 import { lacksFault } from '../../checkers/stats.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -12,12 +13,12 @@ import type { RunSpec } from '../../results/run-spec.ts'
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { simAbilities } from '../cluster/sim/sim.ts'
-import { defaultsOf } from '../define.ts'
 import { UsageError } from '../errors.ts'
 import { startLimits } from '../judge/limits.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
+import { readOwnOptions } from '../options.ts'
 import type { Fault } from '../plugin/fault.ts'
-import type { OptionValues } from '../plugin/options.ts'
+import type { OptionTexts } from '../plugin/options.ts'
 import type { Random } from '../plugin/random.ts'
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
@@ -37,7 +38,7 @@ import {
 /** The system and parameters of a hunt. */
 export interface HuntTarget {
   readonly system: string
-  readonly options: OptionValues
+  readonly options: OptionTexts
   /** Absent: random for each trial. */
   readonly workload?: string
   /** Absent: random, from all possible faults. */
@@ -266,14 +267,17 @@ const drawOptions = (
   workload: string,
   chance: Random,
   catalog: Catalog,
-): OptionValues => {
+): OptionTexts => {
   const known = {
     ...find('workload', catalog.workloads, workload).options,
     ...find('system', catalog.systems, system).options,
   }
-  const drawn = Object.entries(known).flatMap(([name, { drawn }]) =>
-    drawn === undefined ? [] : [[name, chance.fork(name).pick(drawn)] as const],
-  )
+  const drawn = Object.entries(known).flatMap(([name, option]) => {
+    if (option.drawn === undefined) return []
+    return [
+      [name, formatOption(option, chance.fork(name).pick<OptionValue>(option.drawn))] as const,
+    ]
+  })
   return { ...Object.fromEntries(drawn), ...options }
 }
 
@@ -307,14 +311,14 @@ const drawScheduleKind = (
 /** Time without faults at the end of each run, s, in which the system must make progress. */
 const quietTime = (
   { system, containers }: HuntTarget,
-  options: OptionValues,
+  options: OptionTexts,
   workload: string,
   catalog: Catalog,
 ): number => {
   if (containers !== undefined) return OPERATION_TIMEOUT_MS / 1000
-  const { claims, options: known } = find('system', catalog.systems, system)
+  const found = find('system', catalog.systems, system)
   const { client } = find('workload', catalog.workloads, workload)
-  const claim = claims({ ...defaultsOf(known), ...options })[client]
+  const claim = found.claims(readOwnOptions(found, options))[client]
   // A client whose last attempt failed waits for its timeout before it tries again.
   return ((claim?.progressMs ?? SIMULATED_PROGRESS_MS) + OPERATION_TIMEOUT_MS) / 1000
 }

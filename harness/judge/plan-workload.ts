@@ -5,6 +5,7 @@ import { progressWithin } from '../../checkers/progress.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { parseLatencyGoals } from '../../results/run-spec.ts'
+import { readOwnOptions } from '../options.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
 import { random } from '../random.ts'
 
@@ -13,7 +14,7 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const plan = workload.plan({
     random: random(run.seed).fork('workload'),
     threads: run.concurrency,
-    options: run.options,
+    options: readOwnOptions(workload, run.options),
     claimed: run.claim.model,
   })
   const progress =

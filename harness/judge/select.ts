@@ -8,10 +8,13 @@ import type { Checker, CheckerPlugin } from '../../checkers/checker.ts'
 import type { History } from '../../checkers/history/history.ts'
 import { configureModel, type Model, NotInModel } from '../../checkers/model.ts'
 import casRegister from '../../checkers/models/cas-register.ts'
+import type { DeclaredValues, OptionDeclarations } from '../../checkers/options.ts'
 import { unknownIfVacuous } from '../../checkers/shared/unknown-if-vacuous.ts'
 import { defined } from '../../results/defined.ts'
 import { loadPlugIn, loadPlugIns, suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
+import { parseOptions } from '../options.ts'
+import type { OptionTexts } from '../plugin/options.ts'
 import { inferModel } from './infer-model.ts'
 import { type CheckerChoice, findRun, type JudgeInput } from './input.ts'
 
@@ -93,12 +96,18 @@ const chosenCheck = (
   if (begins && !configurable?.begins) throw checkerWithoutOption(name, 'initial')
   const [option] = Object.keys(options)
   if (option === undefined && !begins) return check
-  const checker =
-    configurable === undefined
-      ? `option ${option}: ${name} has no options`
-      : applyOption('initial', () => configurable.configure(options, start))
-  if (typeof checker === 'string') throw new OptionError(`--${checker}`)
-  return checker
+  if (configurable === undefined)
+    throw new OptionError(`--option ${option}: ${name} has no options`)
+  const values = parseCheckerOptions(configurable.options, options)
+  return applyOption('initial', () => configurable.configure(values, start))
+}
+
+const parseCheckerOptions = (declared: OptionDeclarations, given: OptionTexts): DeclaredValues => {
+  try {
+    return parseOptions(declared, given)
+  } catch (error) {
+    throw error instanceof UsageError ? new OptionError(error.message) : error
+  }
 }
 
 /**

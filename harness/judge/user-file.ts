@@ -3,6 +3,7 @@
  * `schism` means the modules that run here, so that a `DefiniteError` is the same class; other packages are looked for
  * beside the file, then among schism's own.
  */
+
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { basename, dirname, extname, join, resolve } from 'node:path'
@@ -10,6 +11,7 @@ import { pathToFileURL } from 'node:url'
 import { BundleError, bundle } from '../bundle.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { messageOf, UsageError } from '../errors.ts'
+import { findDeclarationProblem } from '../options.ts'
 
 export const looksLikeFile = (word: string): boolean =>
   /[\\/]/.test(word) || /\.[cm]?[jt]s$/.test(word)
@@ -21,6 +23,8 @@ export const loadUserFile = async <PlugIn>(
 ): Promise<{ readonly name: string; readonly plugIn: PlugIn }> => {
   const { default: found } = await importFile(path)
   checkMembers(kind, path, found)
+  const problem = findDeclarationProblem((found as { readonly options: object }).options)
+  if (problem !== undefined) throw new UsageError(`${path}: ${problem}`)
   return { name: basename(path, extname(path)), plugIn: found as PlugIn }
 }
 

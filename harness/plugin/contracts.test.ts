@@ -30,16 +30,37 @@ const mistakes = [
   () =>
     defineSystem({
       ...system,
-      options: { reads: { summary: 'who answers', default: 'leader', choices: ['leader', 'any'] } },
+      options: {
+        reads: {
+          type: 'choice',
+          summary: 'who answers',
+          choices: ['leader', 'any'],
+          default: 'leader',
+        },
+      },
       // @ts-expect-error an option that was not declared
       claims: ({ raeds }) => ({ set: { model: 'eventual', says: raeds } }),
     }),
   () =>
     defineSystem({
       ...system,
-      options: { reads: { summary: 'who answers', default: 'leader', choices: ['leader', 'any'] } },
+      options: {
+        reads: {
+          type: 'choice',
+          summary: 'who answers',
+          choices: ['leader', 'any'],
+          default: 'leader',
+        },
+      },
       // @ts-expect-error a value that is no choice of the option
       claims: ({ reads }) => ({ set: { model: 'eventual', says: reads === 'all' ? '' : reads } }),
+    }),
+  () =>
+    defineSystem({
+      ...system,
+      options: { wait: { type: 'integer', summary: 'replicas', min: 0, max: 2, default: 0 } },
+      // @ts-expect-error a number that is used as a text
+      claims: ({ wait }) => ({ set: { model: 'eventual', says: wait } }),
     }),
   () =>
     defineWorkload({
@@ -61,4 +82,4 @@ const mistakes = [
     }),
 ]
 
-test('the compiler has read this file', () => expect(mistakes).toHaveLength(10))
+test('the compiler has read this file', () => expect(mistakes).toHaveLength(11))

@@ -1,18 +1,24 @@
-/** Options that a system or workload declares, and that a user sets with `--option name=value`. */
+/**
+ * Options of systems and workloads, which a user sets with `--option name=value`, and parameters of templates.
+ * `checkers/options.ts` has the kinds of declarations.
+ */
+import type { OptionDeclaration, OptionValue } from '../../checkers/options.ts'
 
-export interface Option {
-  readonly summary: string
-  readonly default: string
-  /** Allowed values; absent: any whole number. */
-  readonly choices?: readonly string[]
-  /** Values that a hunt chooses from if the user sets none; absent: the default. */
-  readonly drawn?: readonly string[]
-}
+/**
+ * An option of a plug-in. It always has a default, because a run records the value of every option.
+ * @example
+ * { type: 'integer', summary: 'length of the lease', unit: 'ms', min: 1, max: 60_000, default: 2000 }
+ * { type: 'choice', summary: 'server for reads', choices: ['leader', 'any'], default: 'leader' }
+ */
+export type Option = OptionDeclaration & { readonly default: OptionValue }
+
+/** Options by their names, which are in kebab-case. */
 export type Options = Readonly<Record<string, Option>>
 
-/** The value of each declared option: one of its choices, or the text of a number. */
+/** What a plug-in receives: the value of each of its own options, with the declared type and within its range. */
 export type OptionValues<O extends Options = Options> = {
-  readonly [Name in keyof O]: O[Name] extends { readonly choices: readonly (infer Choice)[] }
-    ? Choice
-    : string
+  readonly [Name in keyof O]: OptionValue<O[Name]>
 }
+
+/** Options as the user writes them, and as `run.json` and findings store them. */
+export type OptionTexts = Readonly<Record<string, string>>

@@ -1,17 +1,9 @@
 /** Named fault schedules. */
+
 import type { Schedule } from '../../results/schedule.ts'
+import type { Options, OptionValues } from './options.ts'
 import type { Random } from './random.ts'
 import type { Topology } from './topology.ts'
-
-/** A numeric parameter of a template, given as `--template NAME:key=value`. */
-export interface Parameter {
-  /** Description, with its unit. */
-  readonly summary: string
-  readonly default: number
-  readonly from: number
-  readonly to: number
-  readonly whole?: true
-}
 
 export interface TemplateContext {
   readonly topology: Topology
@@ -19,14 +11,15 @@ export interface TemplateContext {
 }
 
 /** A named fault schedule, known from the literature or from a bug. */
-export interface Template {
+export interface Template<O extends Options = Options> {
   /** One line for `schism list`. */
   readonly summary: string
   /** Its origin: a paper, an issue or a tool. */
   readonly source: string
-  readonly parameters: Readonly<Record<string, Parameter>>
+  /** The user sets them with `--template NAME:key=value,…`. */
+  readonly parameters: O
   /** Requirements on the cluster. */
   readonly needs: { readonly nodes?: number; readonly primaries?: true; readonly membership?: true }
   /** Returns the schedule; a pure function. `values` contains every parameter, within its range. */
-  schedule(values: Readonly<Record<string, number>>, context: TemplateContext): Schedule
+  schedule(values: OptionValues<O>, context: TemplateContext): Schedule
 }

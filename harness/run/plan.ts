@@ -7,11 +7,11 @@ import { cpus, release } from 'node:os'
 import type { RunRecord } from '../../results/run.ts'
 import { optionsFor, runSpec } from '../../results/run-spec.ts'
 import type { Schedule } from '../../results/schedule.ts'
-import { type Catalog, find, suggestion } from '../catalog.ts'
+import { type Catalog, find } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
 import { formatVersions, readByNode, readVersions, UNKNOWN_VERSION } from '../cluster/versions.ts'
 import { UsageError } from '../errors.ts'
-import type { Options, OptionValues } from '../plugin/options.ts'
+import { completeOptions, mergeOptions, readOwnOptions } from '../options.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
@@ -52,12 +52,12 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     throw new UsageError(
       `workload ${workloadName}: has no calls of its own: name a file with --plan`,
     )
-  const options = completeOptions(request.options, { ...system.options, ...workload.options })
+  const options = completeOptions(mergeOptions(system, workload), request.options)
   const members = system.members(nodes)
   const topology = topologyOf(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
-  const { progressMs, ...claim } = system.claims(options)[workload.client]!
+  const { progressMs, ...claim } = system.claims(readOwnOptions(system, options))[workload.client]!
   return {
     version: 1,
     id: makeRunId(request.system, workloadName, request.seed),
@@ -168,23 +168,6 @@ const requireClient = (
   if (workload.client in system.clients) return
   throw new UsageError(
     `workload ${workloadName} needs a client for the data type ${workload.client}, which ${systemName} does not have. Workloads for ${systemName}: ${supportedWorkloads(system, catalog).join(', ')}`,
-  )
-}
-
-/** Checks the given options against their declarations, and adds defaults. @throws UsageError */
-export const completeOptions = (given: OptionValues, declared: Options): OptionValues => {
-  for (const [name, value] of Object.entries(given)) {
-    const option = declared[name]
-    if (option === undefined)
-      throw new UsageError(`--option ${name}: unknown${suggestion(name, Object.keys(declared))}`)
-    const fits = option.choices ? option.choices.includes(value) : /^\d+$/.test(value)
-    if (!fits)
-      throw new UsageError(
-        `--option ${name}=${value}: expected ${option.choices?.join(' or ') ?? 'a whole number'}`,
-      )
-  }
-  return Object.fromEntries(
-    Object.entries(declared).map(([name, option]) => [name, given[name] ?? option.default]),
   )
 }
 

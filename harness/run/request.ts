@@ -2,16 +2,18 @@
  * Combines the parameters of a run: first those of the user (command line or `schism.config.ts`), then those of a
  * replayed finding, then defaults.
  */
+
 import { randomInt } from 'node:crypto'
 import { join } from 'node:path'
 import type { z } from 'zod'
+import { describeDefault } from '../../checkers/options.ts'
 import { type FindingPlan, findingFiles, findingPlan } from '../../results/finding.ts'
 import type { MachinePlan } from '../../results/machine.ts'
 import { type RunSpec, runSpec, withCurrentNames } from '../../results/run-spec.ts'
 import type { Schedule } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import type { OptionValues } from '../plugin/options.ts'
+import type { OptionTexts } from '../plugin/options.ts'
 import { formatFirstIssue } from '../schedule/check.ts'
 import { readJson } from '../schedule/read.ts'
 import { version } from '../version.ts'
@@ -24,7 +26,7 @@ export interface TestRequest extends RunSpec {
   /** Environment variables that the system's compose file uses. */
   readonly variables?: Readonly<Record<string, string>>
   /** Options of the system and the workload. */
-  readonly options: OptionValues
+  readonly options: OptionTexts
   /** File with the schedule: a finding or the executed schedule of another run. */
   readonly planFile?: string
   readonly schedule?: Schedule
@@ -44,7 +46,7 @@ export interface RequestInput {
   readonly parameters: Partial<RunSpec>
   /** Seed if neither the user nor a finding sets one; absent: a random one. */
   readonly seed?: number
-  readonly options: OptionValues
+  readonly options: OptionTexts
   readonly planFile?: string | undefined
   /** Called with each difference between now and the time when the finding was saved, one line each. */
   readonly warn: (line: string) => void
@@ -122,8 +124,8 @@ export const readFinding = (file: string): FindingPlan | undefined => {
 /** Differences between now and the time when the finding was saved, one line each. */
 export const findDifferences = (plan: FindingPlan, catalog: Catalog): readonly string[] => {
   const known = findOptions(plan, catalog)
-  const gone = Object.keys(plan.options).filter((name) => !(name in known))
-  const fresh = Object.keys(known).filter((name) => !(name in plan.options))
+  const gone = Object.keys(plan.options).filter((name) => !Object.hasOwn(known, name))
+  const fresh = Object.keys(known).filter((name) => !Object.hasOwn(plan.options, name))
   return [
     ...(plan.schism === version
       ? []
@@ -131,14 +133,18 @@ export const findDifferences = (plan: FindingPlan, catalog: Catalog): readonly s
           `found by schism ${plan.schism}; in version ${version} its seed may produce a different run`,
         ]),
     ...gone.map((name) => `option ${name}=${plan.options[name]} no longer exists: ignored`),
-    ...fresh.map((name) => `option ${name} is new: using its default ${known[name]!.default}`),
+    ...fresh.map(
+      (name) => `option ${name} is new: using its default ${describeDefault(known[name]!)}`,
+    ),
   ]
 }
 
 /** The options of a finding that still exist. */
-export const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): OptionValues => {
+export const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): OptionTexts => {
   const known = findOptions(plan, catalog)
-  return Object.fromEntries(Object.entries(plan.options).filter(([name]) => name in known))
+  return Object.fromEntries(
+    Object.entries(plan.options).filter(([name]) => Object.hasOwn(known, name)),
+  )
 }
 
 const findOptions = ({ system, workload }: FindingPlan, catalog: Catalog) => ({

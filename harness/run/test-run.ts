@@ -2,6 +2,7 @@
  * The phases of a run: start the cluster, run clients and faults in parallel, heal everything, wait until the system is
  * ready, and do the final reads. Runs on containers in real time or in a simulation on virtual time.
  */
+
 import type { Call, HistoryEvent, Key } from '../../checkers/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-spec.ts'
@@ -13,6 +14,7 @@ import { EventStorm } from '../cluster/sim/scheduler.ts'
 import { EnvironmentError, messageOf } from '../errors.ts'
 import { script, stagger, stream, timeLimit } from '../generators/index.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
+import { readOwnOptions } from '../options.ts'
 import type { ClockReading } from '../plugin/capabilities/clocks.ts'
 import type { OpenClient } from '../plugin/client.ts'
 import type { Cluster } from '../plugin/cluster.ts'
@@ -176,7 +178,7 @@ export class TestRun {
       systemName: run.system,
       system,
       nodes: run.nodes,
-      options: run.options,
+      options: readOwnOptions(system, run.options),
       needs: listNeeds(run.schedule, this.faults),
       progress: options.printLine,
       signal: options.signal,
@@ -309,25 +311,25 @@ export class TestRun {
     threads: number,
     placement = this.run.placement,
   ): Interpreter<Call> {
-    const { run, workload, clock, recorder } = this
+    const { run, workload, clock, recorder, plan } = this
     const serving = cluster.nodes.filter(({ serves }) => serves)
     const nodeOf = (thread: number) => serving[placeClient(thread, placement, serving.length)]!
     // The workload and the client use the same data type, which this code does not know.
     const open = this.system.clients[workload.client] as OpenClient
-    const { guard } = this.plan
+    const options = readOwnOptions(this.system, run.options)
+    const timeoutMs = run.operationTimeoutMs
     const fresh = Math.max(0, ...this.interpreters.map(({ freshProcess }) => freshProcess))
     const interpreter = new Interpreter<Call>({
       threads,
       firstProcess: Math.ceil(fresh / threads) * threads,
       clock,
       open: (thread, session) => {
-        const { options, operationTimeoutMs: timeoutMs } = run
         const opening = open({ cluster, session, node: nodeOf(thread), options, timeoutMs })
-        return guard && run.schedule.calls ? opening.then(guard) : opening
+        return plan.guard && run.schedule.calls ? opening.then(plan.guard) : opening
       },
       nodeOf: (thread) => nodeOf(thread).name,
       safe: new Set(workload.safe),
-      timeoutMs: run.operationTimeoutMs,
+      timeoutMs,
       record: (event) => {
         if (event.key !== undefined) this.keys.add(event.key)
         return recorder.record(event)

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Schedule } from '../../results/schedule.ts'
 import { loadCatalog } from '../catalog.ts'
+import type { Option } from '../plugin/options.ts'
 import type { Template } from '../plugin/template.ts'
 import { random } from '../random.ts'
 import { testTopology } from '../testing/faults.ts'
@@ -22,13 +23,17 @@ const make = (
     timeLimitS: changes.limitS ?? LONG_S,
   })
 
+const anyValue = (option: Option): fc.Arbitrary<number | boolean> => {
+  if (!('min' in option)) return fc.boolean()
+  const { type, min, max } = option
+  return type === 'integer'
+    ? fc.integer({ min, max: Math.min(max, min + 20) })
+    : fc.double({ min, max, noNaN: true })
+}
+
 describe.each([...templates])('template %s', (name, template: Template) => {
   test('names its source', () => {
     expect(template.source.length).toBeGreaterThan(10)
-    for (const { default: standard, from, to } of Object.values(template.parameters)) {
-      expect(standard).toBeGreaterThanOrEqual(from)
-      expect(standard).toBeLessThanOrEqual(to)
-    }
   })
 
   test('makes a schedule that can be carried out, within a minute as it is', () => {
@@ -39,12 +44,7 @@ describe.each([...templates])('template %s', (name, template: Template) => {
   test('makes one with any parameters, the same from the same seed', () => {
     const values = fc.record(
       Object.fromEntries(
-        Object.entries(template.parameters).map(([key, { from, to, whole }]) => [
-          key,
-          whole
-            ? fc.integer({ min: from, max: Math.min(to, from + 20) })
-            : fc.double({ min: from, max: to, noNaN: true }),
-        ]),
+        Object.entries(template.parameters).map(([key, option]) => [key, anyValue(option)]),
       ),
     )
     fc.assert(
@@ -68,20 +68,20 @@ describe('bad input', () => {
     [
       'an unknown parameter',
       'flapping-leader:time=3',
-      /unknown parameter "time"; did you mean "times"\?/,
+      /flapping-leader: time: unknown; did you mean "times"\?/,
     ],
     [
       'a parameter out of range',
       'flapping-leader:times=0',
-      /times=0: expected times=a whole number from 1 to 100/,
+      /times=0: expected an integer from 1 to 100/,
     ],
     [
       'a parameter that is no number',
       'flapping-leader:up=soon',
-      /up=soon: expected up=a number from 0 to 600/,
+      /up=soon: expected a number from 0 to 600 \(s\)/,
     ],
-    ['a parameter without a value', 'flapping-leader:up', /up: expected up=a number/],
-    ['half a time', 'flapping-leader:times=2.5', /expected times=a whole number/],
+    ['a parameter without a value', 'flapping-leader:up', /up=: expected a number/],
+    ['half a time', 'flapping-leader:times=2.5', /expected an integer/],
   ])('%s', (_, asked, message) => {
     expect(() => make(asked)).toThrow(message)
   })

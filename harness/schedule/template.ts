@@ -2,11 +2,14 @@
  * Named schedules: `--template NAME[:key=value,…]`. A template is data and a pure function. Its schedule is validated
  * like one from a file.
  */
+
 import type { Schedule } from '../../results/schedule.ts'
-import { find, suggestion } from '../catalog.ts'
+import { find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
+import { parseOptions } from '../options.ts'
+import type { OptionTexts } from '../plugin/options.ts'
 import type { Random } from '../plugin/random.ts'
-import type { Parameter, Template } from '../plugin/template.ts'
+import type { Template } from '../plugin/template.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { checkSchedule, type ScheduleContext } from './check.ts'
 
@@ -22,44 +25,23 @@ export const templateSchedule = (request: TemplateRequest): Schedule => {
   const { asked, templates, topology, random } = request
   const [name = '', ...rest] = asked.split(':')
   const template = find('template', templates, name)
-  const values = parseParameters(name, template, rest.join(':'))
+  const given = splitParameters(rest.join(':'))
+  const values = parseOptions(template.parameters, given, `--template ${name}:`)
   checkTopology(name, template, topology)
   const source = `--template ${asked}`
   return checkSchedule(source, template.schedule(values, { topology, random }), request)
 }
 
-const parseParameters = (
-  name: string,
-  { parameters }: Template,
-  text: string,
-): Readonly<Record<string, number>> => {
-  const given = new Map<string, number>()
-  for (const pair of text.split(',').filter((part) => part !== '')) {
-    const [key = '', value] = pair.split('=')
-    const parameter = parameters[key]
-    if (parameter === undefined)
-      throw new UsageError(
-        `--template ${name}: unknown parameter ${JSON.stringify(key)}${suggestion(key, Object.keys(parameters))}`,
-      )
-    const number = value === undefined || value.trim() === '' ? Number.NaN : Number(value)
-    const fits = number >= parameter.from && number <= parameter.to
-    if (!fits || (parameter.whole === true && !Number.isInteger(number)))
-      throw new UsageError(
-        `--template ${name}: ${pair}: expected ${key}=${describeRange(parameter)}`,
-      )
-    given.set(key, number)
-  }
+/** Splits `key=value,…`. A key without a value gets an empty text, which no parameter allows. */
+const splitParameters = (text: string): OptionTexts => {
+  const pairs = text.split(',').filter((pair) => pair !== '')
   return Object.fromEntries(
-    Object.entries(parameters).map(([key, parameter]) => [
-      key,
-      given.get(key) ?? parameter.default,
-    ]),
+    pairs.map((pair) => {
+      const [key, ...value] = pair.split('=')
+      return [key, value.join('=')]
+    }),
   )
 }
-
-/** `a whole number from 1 to 5`. */
-export const describeRange = ({ from, to, whole }: Parameter): string =>
-  `${whole === true ? 'a whole number' : 'a number'} from ${from} to ${to}`
 
 const checkTopology = (
   name: string,

@@ -3,14 +3,14 @@ import type { RunRecord } from '../../results/run.ts'
 import { loadCatalog } from '../catalog.ts'
 import { summarizeTrial } from '../hunt/summary.ts'
 import { drawTrial, type HuntTarget, playTrial, type Trial } from '../hunt/trial.ts'
-import type { OptionValues } from '../plugin/options.ts'
+import type { OptionTexts } from '../plugin/options.ts'
 
 const catalog = await loadCatalog()
 
 /** Hunt targets of one system, in runs of so many simulated seconds. */
 export const targetsOf =
   (system: string, timeLimitS: number) =>
-  (options: OptionValues, focus: Partial<HuntTarget> = {}): HuntTarget => ({
+  (options: OptionTexts, focus: Partial<HuntTarget> = {}): HuntTarget => ({
     ...{ system, options, timeLimitS },
     ...focus,
   })

@@ -1,10 +1,13 @@
 /** Turns a program that speaks Maelstrom's protocol into a system: `schism test --program ./my-node --workload broadcast`. */
+
 import { accessSync, constants, readFileSync, statSync } from 'node:fs'
 import { basename, delimiter, extname, join, resolve } from 'node:path'
 import { split } from 'shlex'
 import { type Catalog, find } from '../catalog.ts'
+import { programOptions } from '../cluster/processes/options.ts'
 import { processAbilities, processEnvironment } from '../cluster/processes/processes.ts'
 import { failuresOf, UsageError } from '../errors.ts'
+import { readOwnOptions } from '../options.ts'
 import type { System } from '../plugin/system.ts'
 import { claimOf } from './client-choice.ts'
 import { type OwnCluster, withoutContainers } from './own-cluster.ts'
@@ -21,16 +24,6 @@ export interface ProgramSystem {
 }
 
 const USUAL_NODES = 5
-
-const programOptions = {
-  latency: { summary: 'mean latency of messages between servers, ms', default: '0' },
-  'latency-dist': {
-    summary: 'distribution of the latency',
-    default: 'constant',
-    choices: ['constant', 'uniform', 'exponential'],
-  },
-  'init-ms': { summary: 'time that a node has to start and to answer init, ms', default: '20000' },
-}
 
 /** The catalog has only the workload and the faults that work with it. @throws UsageError */
 export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
@@ -68,7 +61,7 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
       const setUp =
         workload.setUp?.(
           members.map(({ name }) => name),
-          options,
+          readOwnOptions(workload, options),
         ) ?? []
       return processEnvironment({ argv, seed, setUp })
     },

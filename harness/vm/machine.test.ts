@@ -17,6 +17,7 @@ import { setTimeout } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import type { ClusterRequest } from '../cluster/cluster.ts'
+import { readOwnOptions } from '../options.ts'
 import { planRun } from '../run/plan.ts'
 import { ensureEntry, machineCache } from './cache.ts'
 import { chooseDisturbance, encodeJob } from './job.ts'
@@ -74,13 +75,14 @@ describe('a job', () => {
 
 test('options of clients need no snapshot of their own, and options of servers do', () => {
   const { options, members } = planRun(
-    { ...request, options: { reads: 'serializable', snapshotCount: '7' } },
+    { ...request, options: { reads: 'serializable', 'snapshot-count': '7' } },
     catalog,
   )
-  const asked = { system: catalog.systems.get('etcd')!, nodes: 3, options } as ClusterRequest
+  const system = catalog.systems.get('etcd')!
+  const asked = { system, nodes: 3, options: readOwnOptions(system, options) } as ClusterRequest
   expect(keepServerOptions(asked, members)).toMatchObject({
     reads: 'linearizable',
-    snapshotCount: '7',
+    'snapshot-count': 7,
   })
 })
 

@@ -2,6 +2,7 @@
  * `--cluster vm`: the controller, the container engine and the unmodified images run in one deterministic virtual machine, so the
  * same plan always gives the same history. The host resumes a snapshot, stores what the machine reports, and judges it.
  */
+
 import { writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { defined } from '../../results/defined.ts'
@@ -9,6 +10,7 @@ import type { RunRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { find } from '../catalog.ts'
 import { messageOf } from '../errors.ts'
+import { readOwnOptions } from '../options.ts'
 import type { RemoteContext, RemoteEnvironment, RunExecutor } from '../run/run.ts'
 import type { SystemSource } from './guest-program.ts'
 import { chooseDisturbance, encodeJob, encodeRequests, type Requests } from './job.ts'
@@ -83,9 +85,7 @@ class MachineRun implements RunExecutor {
       systemName: run.system,
       nodes: run.nodes,
       // Runs that differ only in the options of their workload share a snapshot.
-      options: Object.fromEntries(
-        Object.entries(run.options).filter(([name]) => name in system.options),
-      ),
+      options: readOwnOptions(system, run.options),
       version: run.systemVersion,
       ...defined({ image: run.image }),
       system,

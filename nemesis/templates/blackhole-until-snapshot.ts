@@ -2,25 +2,39 @@
  * Cuts off a follower until the others have discarded the log entries that it misses, so that they must send it a snapshot: a
  * rarely tested way into its state. Set `writes` above what the system keeps of its log.
  */
-import type { Template } from '../../harness/index.ts'
+import { defineTemplate } from '../../harness/index.ts'
 
-export default {
+export default defineTemplate({
   summary: 'isolates a follower until it needs a snapshot to catch up',
   source:
     'etcd-io/etcd tests/robustness, failpoint BlackholeUntilSnapshot; etcd #15271 (watch went back in time)',
   parameters: {
     writes: {
+      type: 'integer',
       summary: 'number of ok operations after which it is healed',
+      min: 1,
+      max: 1e7,
       default: 2000,
-      from: 1,
-      to: 1e7,
-      whole: true,
     },
-    for: { summary: 'longest duration of the partition, s', default: 40, from: 1, to: 3600 },
-    quiet: { summary: 'time before the partition, s', default: 3, from: 0.5, to: 600 },
+    for: {
+      type: 'number',
+      summary: 'longest duration of the partition',
+      unit: 's',
+      min: 1,
+      max: 3600,
+      default: 40,
+    },
+    quiet: {
+      type: 'number',
+      summary: 'time before the partition',
+      unit: 's',
+      min: 0.5,
+      max: 600,
+      default: 3,
+    },
   },
   needs: { nodes: 3, primaries: true },
-  schedule: ({ writes = 0, for: length = 0, quiet = 0 }) => ({
+  schedule: ({ writes, for: length, quiet }) => ({
     episodes: [
       {
         at: quiet,
@@ -31,4 +45,4 @@ export default {
       },
     ],
   }),
-} satisfies Template
+})

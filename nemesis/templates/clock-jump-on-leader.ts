@@ -2,20 +2,41 @@
  * Sets the leader's clock ahead and back in turn. A lease that relies on a wall clock then ends early or late, and the old
  * leader serves while another one is elected.
  */
-import type { Template } from '../../harness/index.ts'
+import { defineTemplate } from '../../harness/index.ts'
 
-export default {
+export default defineTemplate({
   summary: 'repeatedly sets the leader’s wall clock ahead, then back',
   source:
     'Kleppmann 2016 (Redlock); jepsen.io/analyses (clock skew in CockroachDB, YugabyteDB, Dgraph)',
   parameters: {
-    ms: { summary: 'size of the jump, ms', default: 10_000, from: 1, to: 86_400_000, whole: true },
-    for: { summary: 'duration of each jump, s', default: 6, from: 0.5, to: 600 },
-    quiet: { summary: 'time before each jump, s', default: 4, from: 0.5, to: 600 },
-    times: { summary: 'number of jumps', default: 4, from: 1, to: 100, whole: true },
+    ms: {
+      type: 'integer',
+      summary: 'size of the jump',
+      unit: 'ms',
+      min: 1,
+      max: 86_400_000,
+      default: 10_000,
+    },
+    for: {
+      type: 'number',
+      summary: 'duration of each jump',
+      unit: 's',
+      min: 0.5,
+      max: 600,
+      default: 6,
+    },
+    quiet: {
+      type: 'number',
+      summary: 'time before each jump',
+      unit: 's',
+      min: 0.5,
+      max: 600,
+      default: 4,
+    },
+    times: { type: 'integer', summary: 'number of jumps', min: 1, max: 100, default: 4 },
   },
   needs: { primaries: true },
-  schedule: ({ ms = 0, for: length = 0, quiet = 0, times = 0 }) => ({
+  schedule: ({ ms, for: length, quiet, times }) => ({
     episodes: Array.from({ length: times }, (_, nth) => ({
       at: quiet + nth * (length + quiet),
       for: length,
@@ -23,4 +44,4 @@ export default {
       plan: { targets: 'primary', ms: nth % 2 === 0 ? ms : -ms },
     })),
   }),
-} satisfies Template
+})

@@ -2,19 +2,33 @@
  * The partition that finds most: the leader is alone with its clients, then rejoins. What it acknowledged meanwhile must
  * survive, or must not have been acknowledged.
  */
-import type { Template } from '../../harness/index.ts'
+import { defineTemplate } from '../../harness/index.ts'
 
-export default {
+export default defineTemplate({
   summary: 'repeatedly isolates the leader, then heals the network',
   source:
     'Alquraan et al., OSDI 2018 (most partition failures need one isolated node); aphyr, Redis 2013',
   parameters: {
-    for: { summary: 'duration of each partition, s', default: 8, from: 0.5, to: 600 },
-    quiet: { summary: 'time before each partition, s', default: 5, from: 0.5, to: 600 },
-    times: { summary: 'number of partitions', default: 2, from: 1, to: 100, whole: true },
+    for: {
+      type: 'number',
+      summary: 'duration of each partition',
+      unit: 's',
+      min: 0.5,
+      max: 600,
+      default: 8,
+    },
+    quiet: {
+      type: 'number',
+      summary: 'time before each partition',
+      unit: 's',
+      min: 0.5,
+      max: 600,
+      default: 5,
+    },
+    times: { type: 'integer', summary: 'number of partitions', min: 1, max: 100, default: 2 },
   },
   needs: { nodes: 2, primaries: true },
-  schedule: ({ for: length = 0, quiet = 0, times = 0 }) => ({
+  schedule: ({ for: length, quiet, times }) => ({
     episodes: Array.from({ length: times }, (_, nth) => ({
       at: quiet + nth * (length + quiet),
       for: length,
@@ -22,4 +36,4 @@ export default {
       plan: { shape: 'isolate', targets: 'primary' },
     })),
   }),
-} satisfies Template
+})

@@ -4,29 +4,37 @@
  * a majority that may know nothing of the writes. Found in NATS JetStream, where the crash must be a power failure, because
  * it acknowledges before it syncs.
  */
-import { minorityOf, type Template } from '../../harness/index.ts'
+import { defineTemplate, minorityOf } from '../../harness/index.ts'
 
 /** The crash comes shortly before the pauses change, s, and the node is back shortly after. */
 const BEFORE_S = 0.3
 const AFTER_S = 1
 
-export default {
+export default defineTemplate({
   summary:
     'crashes one node between two pauses, so that the new quorum may lack acknowledged writes',
   source: 'nats-io/nats-server#7567; jepsen-io/nats, nemesis pause-kill',
   parameters: {
-    dark: { summary: 'duration of each pause, s', default: 10, from: 2, to: 300 },
-    quiet: { summary: 'time before the first fault, s', default: 5, from: 0.5, to: 600 },
-    unsynced: {
-      summary: '1: the crash loses unsynced data; 0: it does not',
-      default: 1,
-      from: 0,
-      to: 1,
-      whole: true,
+    dark: {
+      type: 'number',
+      summary: 'duration of each pause',
+      unit: 's',
+      min: 2,
+      max: 300,
+      default: 10,
     },
+    quiet: {
+      type: 'number',
+      summary: 'time before the first fault',
+      unit: 's',
+      min: 0.5,
+      max: 600,
+      default: 5,
+    },
+    unsynced: { type: 'flag', summary: 'whether the crash loses unsynced data', default: true },
   },
   needs: { nodes: 3 },
-  schedule: ({ dark = 0, quiet = 0, unsynced = 0 }, { topology, random }) => {
+  schedule: ({ dark, quiet, unsynced }, { topology, random }) => {
     const names = random.shuffle(topology.members.map(({ name }) => name))
     const minority = minorityOf(names.length)
     const swap = quiet + dark
@@ -43,7 +51,7 @@ export default {
           name: 'crash',
           at: swap - BEFORE_S,
           for: BEFORE_S + AFTER_S,
-          fault: unsynced === 1 ? 'lose-unsynced' : 'kill',
+          fault: unsynced ? 'lose-unsynced' : 'kill',
           plan: { targets: names.slice(minority, minority + 1) },
         },
         {
@@ -56,4 +64,4 @@ export default {
       ],
     }
   },
-} satisfies Template
+})

@@ -4,7 +4,7 @@
  * a majority, if the new leader changed the membership before it knew what was committed: the mistake in Raft's first
  * published rule for such changes. With an odd number of nodes one is removed first.
  */
-import type { Template } from '../../harness/index.ts'
+import { defineTemplate } from '../../harness/index.ts'
 
 /** What the logs of leaders say after their election. */
 const ELECTED = 'leads in term|became leader|elected leader'
@@ -13,21 +13,37 @@ const SHRINK_S = 0.5
 /** How long after the partition the changes are requested, s. */
 const AFTER_S = 0.02
 
-export default {
+export default defineTemplate({
   summary: 'splits the cluster in halves and asks each half’s leader to remove a node of the other',
   source: 'Ongaro, raft-dev, 10 July 2015 (bug in single-server membership changes)',
   parameters: {
-    quiet: { summary: 'time before the first partition, s', default: 5, from: 0.6, to: 600 },
-    alone: {
-      summary: 'longest isolation of the old leader if no new one is elected, s',
-      default: 20,
-      from: 0.5,
-      to: 60,
+    quiet: {
+      type: 'number',
+      summary: 'time before the first partition',
+      unit: 's',
+      min: 0.6,
+      max: 600,
+      default: 5,
     },
-    apart: { summary: 'duration of the split, s', default: 15, from: 0.5, to: 60 },
+    alone: {
+      type: 'number',
+      summary: 'longest isolation of the old leader if no new one is elected',
+      unit: 's',
+      min: 0.5,
+      max: 60,
+      default: 20,
+    },
+    apart: {
+      type: 'number',
+      summary: 'duration of the split',
+      unit: 's',
+      min: 0.5,
+      max: 60,
+      default: 15,
+    },
   },
   needs: { nodes: 4, primaries: true, membership: true },
-  schedule: ({ quiet = 0, alone = 0, apart = 0 }, { topology, random }) => {
+  schedule: ({ quiet, alone, apart }, { topology, random }) => {
     const names = random.shuffle(topology.members.map(({ name }) => name))
     const isOdd = names.length % 2 === 1
     const even = isOdd ? names.slice(1) : names
@@ -69,4 +85,4 @@ export default {
       ],
     }
   },
-} satisfies Template
+})

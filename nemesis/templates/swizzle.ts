@@ -2,25 +2,33 @@
  * Cuts nodes off one by one, over seconds, and reconnects them one by one in another order, so that the network passes through
  * many states instead of two. Its authors found more bugs with it than with any single partition.
  */
-import type { Template } from '../../harness/index.ts'
+import { defineTemplate } from '../../harness/index.ts'
 
-export default {
+export default defineTemplate({
   summary: 'isolates nodes one by one, then reconnects them in another order',
   source: 'FoundationDB, "swizzle-clogging" (apple.github.io/foundationdb/testing.html)',
   parameters: {
-    nodes: {
-      summary: 'number of nodes to isolate',
-      default: 3,
-      from: 1,
-      to: 99,
-      whole: true,
+    nodes: { type: 'integer', summary: 'number of nodes to isolate', min: 1, max: 99, default: 3 },
+    step: {
+      type: 'number',
+      summary: 'average time between two changes',
+      unit: 's',
+      min: 0.2,
+      max: 60,
+      default: 1.5,
     },
-    step: { summary: 'average time between two changes, s', default: 1.5, from: 0.2, to: 60 },
-    quiet: { summary: 'time before each round, s', default: 5, from: 0.5, to: 600 },
-    times: { summary: 'number of rounds', default: 2, from: 1, to: 100, whole: true },
+    quiet: {
+      type: 'number',
+      summary: 'time before each round',
+      unit: 's',
+      min: 0.5,
+      max: 600,
+      default: 5,
+    },
+    times: { type: 'integer', summary: 'number of rounds', min: 1, max: 100, default: 2 },
   },
   needs: { nodes: 2 },
-  schedule: ({ nodes = 1, step = 0, quiet = 0, times = 0 }, { topology, random }) => {
+  schedule: ({ nodes, step, quiet, times }, { topology, random }) => {
     const all = topology.members.map(({ name }) => name)
     let at = 0
     const episodes = Array.from({ length: times }, () => {
@@ -35,7 +43,7 @@ export default {
     })
     return { episodes: episodes.flat() }
   },
-} satisfies Template
+})
 
 /** The nodes that are cut off after each change: one more each time, then one fewer. */
 const listStages = (

@@ -43,12 +43,17 @@ const trial = z.object({
   says: z.string().exactOptional().describe('explanation of the outcome'),
 })
 
+const optionValue = z.union([z.string(), z.number(), z.boolean()])
 const option = z.object({
+  type: z.enum(['choice', 'integer', 'number', 'duration', 'size', 'text', 'flag']),
   summary: z.string(),
-  default: z.string(),
-  choices: texts.exactOptional().describe('allowed values; absent for a whole number'),
-  least: z.int().exactOptional().describe('smallest allowed number; default: 0'),
-  drawn: texts.exactOptional().describe('values that a hunt chooses from'),
+  choices: texts.exactOptional().describe('allowed values of a choice'),
+  unit: z.string().exactOptional().describe('unit of the numbers; absent for a count'),
+  min: z.number().exactOptional().describe('smallest allowed number'),
+  max: z.number().exactOptional().describe('largest allowed number'),
+  default: optionValue.exactOptional(),
+  usually: z.string().exactOptional().describe('what applies if there is no default'),
+  drawn: z.array(optionValue).exactOptional().describe('values that a hunt chooses from'),
 })
 const plugIn = { name: z.string(), summary: z.string() }
 const unavailable = z.string().exactOptional().describe('reason why this machine cannot run it')
@@ -167,10 +172,7 @@ export const documents: Readonly<Record<string, z.ZodObject>> = {
       z.object({
         ...plugIn,
         source: z.string(),
-        parameters: z.record(
-          z.string(),
-          z.looseObject({ summary: z.string(), default: z.number() }),
-        ),
+        parameters: z.record(z.string(), option),
       }),
     ),
     checkers: z.array(

@@ -2,6 +2,7 @@
  * Consul's key-value store from Debian 11, the last release with Consul. All servers serve clients. A client talks only to its own
  * server, and so shares its partitions.
  */
+
 import { type Claim, defineSystem } from '../../harness/index.ts'
 import { servers } from '../shared/nodes.ts'
 import { openRegister, openSet } from './clients.ts'
@@ -9,6 +10,7 @@ import { primaries, ready, wallTime } from './health.ts'
 import { openListAppend } from './list-append.ts'
 import { openLock } from './locks.ts'
 import { spec } from './nodes.ts'
+import { consulOptions } from './options.ts'
 import { openWatch } from './watch.ts'
 
 const source = 'Consul, API: Consistency Modes'
@@ -37,19 +39,7 @@ export default defineSystem({
   versions: { '1.7.3': { conda: ['consul=1.7.3'] } },
   upgrades: { steps: ['1.7.3', '1.8.7'] },
   sizes: { default: 3, allowed: [1, 3, 5] },
-  options: {
-    reads: {
-      summary:
-        'consistent: the leader asks a majority whether it still leads; default: it relies on its lease; stale: any server answers',
-      default: 'consistent',
-      choices: ['consistent', 'default', 'stale'],
-    },
-    raftMultiplier: {
-      summary:
-        'scale of all time limits of Raft: 1 is recommended for production; the default of Consul, for small machines, is 5',
-      default: '1',
-    },
-  },
+  options: consulOptions,
   members: servers('c'),
   spec,
   hasAllInDataFolder: true,
@@ -65,7 +55,7 @@ export default defineSystem({
     lock: openLock,
     watch: openWatch,
   },
-  claims({ reads = 'consistent' }) {
+  claims({ reads }) {
     const values = claimsByMode[reads]!
     return {
       register: values,

@@ -1,13 +1,15 @@
 /** How Consul's servers start. A restarted one finds its data, and ignores how many servers the first cluster has. */
-import type { NodeSpec, OptionValues, Peer } from '../../harness/index.ts'
+
+import type { NodeSpec, Peer } from '../../harness/index.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'
+import type { ConsulOptions } from './options.ts'
 
 const CONFIGURATION = '/etc/schism/consul.json'
 
 export const spec = (
   node: Peer,
   peers: readonly Peer[],
-  { raftMultiplier }: OptionValues,
+  { 'raft-multiplier': raftMultiplier }: ConsulOptions,
 ): NodeSpec => ({
   argv: ['consul', 'agent', `-config-file=${CONFIGURATION}`],
   files: {
@@ -20,7 +22,7 @@ export const spec = (
       bootstrap_expect: peers.length,
       retry_join: peers.filter(({ name }) => name !== node.name).map(({ address }) => address),
       retry_interval: '1s',
-      performance: { raft_multiplier: Number(raftMultiplier) },
+      performance: { raft_multiplier: raftMultiplier },
       // Locks have leases of a few seconds. Consul only allows 10 s and more by default.
       session_ttl_min: '1s',
       disable_update_check: true,

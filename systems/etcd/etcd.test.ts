@@ -37,10 +37,10 @@ describe("etcd's members", () => {
   })
 
   it('get the flags that etcd 3.3 does not know only when they are needed', () => {
-    const argvWith = (more: Record<string, string>): string =>
+    const argvWith = (more: Record<string, number>): string =>
       system.spec(peers[0]!, peers, { ...options, ...more }).argv.join(' ')
     expect(argvWith({})).not.toMatch(/compaction|backend/)
-    expect(argvWith({ compactionBatch: '10', commitMs: '5000' })).toContain(
+    expect(argvWith({ 'compaction-batch': 10, 'commit-ms': 5000 })).toContain(
       '--experimental-compaction-batch-limit=10 --backend-batch-interval=5000ms',
     )
   })

@@ -2,6 +2,7 @@
  * etcd from Debian, by default 3.4, with default settings. All members serve clients. A client talks only to its own member, and so
  * shares its partitions.
  */
+
 import { type Claim, defineSystem } from '../../harness/index.ts'
 import { servers } from '../shared/nodes.ts'
 import { openRegister, openSet } from './clients.ts'
@@ -11,6 +12,7 @@ import { openListAppend } from './list-append.ts'
 import { openLock, openLockedSet } from './locks.ts'
 import { membership } from './membership.ts'
 import { spec } from './nodes.ts'
+import { etcdOptions } from './options.ts'
 import { openWatch } from './watch.ts'
 
 const source = 'etcd 3.4, learning/api_guarantees'
@@ -26,41 +28,7 @@ export default defineSystem({
   },
   upgrades: { steps: ['3.4.23', '3.5.16', '3.5.30'] },
   sizes: { default: 5, allowed: [1, 3, 5] },
-  options: {
-    reads: {
-      summary:
-        "linearizable: reads go through Raft; serializable: read from the client's own member, which may be stale",
-      default: 'linearizable',
-      choices: ['linearizable', 'serializable'],
-    },
-    snapshotCount: {
-      summary:
-        'log entries between snapshots; use a small number with the template blackhole-until-snapshot',
-      default: '100000',
-      drawn: ['100'],
-    },
-    compactionBatch: {
-      summary:
-        'revisions that a compaction discards at once; with a small number, it takes long enough for a crash to interrupt it',
-      default: '1000',
-    },
-    commitMs: {
-      summary:
-        'longest time between two commits of the database, ms; a crash loses what was not committed, and etcd repeats it ' +
-        'from its log',
-      default: '100',
-    },
-    set: {
-      summary:
-        'storage of a set: one key for each element, or one key for all, protected by a lock (with fencing: fenced)',
-      default: 'keys',
-      choices: ['keys', 'locked', 'fenced'],
-    },
-    thinkMs: {
-      summary: 'with a lock: time between reading and writing the set, ms',
-      default: '300',
-    },
-  },
+  options: etcdOptions,
   members: servers('n'),
   spec,
   hasAllInDataFolder: true,

@@ -3,6 +3,7 @@
  * the usage of lock and lease", etcd 3.4, learning/why): a slow holder may continue after its lease has expired. Writes are
  * safe if they carry a fencing token: the revision at which the lock's key was created.
  */
+
 import { setTimeout } from 'node:timers/promises'
 import {
   type Client,
@@ -14,6 +15,7 @@ import {
 import { messageOf } from '../shared/clients.ts'
 import { classifyError } from './errors.ts'
 import { decode, encode, Gateway, type RangeReply, type TxnReply } from './gateway.ts'
+import type { etcdOptions } from './options.ts'
 
 /** The shortest lease that etcd grants with default settings, ms. */
 const TTL_MS = 2000
@@ -24,11 +26,13 @@ const KEY = encode('locked-set')
  * lock is the only protection, as in Jepsen's lock-set (etcd 3.4.3, 2020). With `fenced` etcd refuses the write of a client
  * that has lost the lock.
  */
-export const openLockedSet = async (context: ClientContext): Promise<Client<SetCall>> => {
+export const openLockedSet = async (
+  context: ClientContext<typeof etcdOptions>,
+): Promise<Client<SetCall>> => {
   const gateway = new Gateway(context.node)
   // Renewing a lease must not wait behind the request that the lease is for.
   const renewals = new Gateway(context.node)
-  const thinkMs = Number(context.options.thinkMs)
+  const thinkMs = context.options['think-ms']
   const isFenced = context.options.set === 'fenced'
   return {
     invoke: async (call, signal) => {

@@ -2,16 +2,18 @@
  * How etcd members start. The heartbeat interval and the election timeout are the defaults, written out for readers of
  * results. A restarted member finds its data and ignores the flags of the initial cluster.
  */
-import type { NodeSpec, OptionValues, Peer } from '../../harness/index.ts'
+
+import type { NodeSpec, Peer } from '../../harness/index.ts'
 import { memberArguments, PEER_PORT, peerUrl } from '../shared/etcd-member.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'
+import type { EtcdOptions } from './options.ts'
 
 /** The file with the initial cluster of a member that was added to a running cluster; the first members have none. */
 export const JOINING = '/etc/schism/initial-cluster'
 
 const OWN_FOLDER = `${DATA_FOLDER}/etcd`
 
-export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues): NodeSpec => ({
+export const spec = (node: Peer, peers: readonly Peer[], options: EtcdOptions): NodeSpec => ({
   argv: [
     'bash',
     '-c',
@@ -21,8 +23,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues):
     ...memberArguments(node, peers, OWN_FOLDER),
     '--heartbeat-interval=100',
     '--election-timeout=1000',
-    // Absent: etcd's own.
-    ...(options.snapshotCount === undefined ? [] : [`--snapshot-count=${options.snapshotCount}`]),
+    `--snapshot-count=${options['snapshot-count']}`,
     ...extraFlags(options),
   ],
   dataFolder: DATA_FOLDER,
@@ -30,13 +31,11 @@ export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues):
 
 /** Only flags that differ from etcd's defaults, because etcd 3.3 does not know them. */
 const extraFlags = ({
-  compactionBatch = '1000',
-  commitMs = '100',
-}: OptionValues): readonly string[] => [
-  ...(compactionBatch === '1000'
-    ? []
-    : [`--experimental-compaction-batch-limit=${compactionBatch}`]),
-  ...(commitMs === '100' ? [] : [`--backend-batch-interval=${commitMs}ms`]),
+  'compaction-batch': compactionBatch,
+  'commit-ms': commitMs,
+}: EtcdOptions): readonly string[] => [
+  ...(compactionBatch === 1000 ? [] : [`--experimental-compaction-batch-limit=${compactionBatch}`]),
+  ...(commitMs === 100 ? [] : [`--backend-batch-interval=${commitMs}ms`]),
 ]
 
 /** If a flag is repeated, etcd uses the last one. */

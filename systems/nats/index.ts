@@ -34,15 +34,17 @@ export default defineSystem({
   sizes: { default: 3, allowed: [3, 5] },
   options: {
     reads: {
+      type: 'choice',
       summary: "server for reads of a register: the stream's leader, or any replica (direct get)",
-      default: 'leader',
       choices: ['leader', 'direct'],
+      default: 'leader',
     },
     sync: {
+      type: 'choice',
       summary:
         'when data is flushed to disk: every two minutes, or after every write (from version 2.10 on)',
-      default: 'periodically',
       choices: ['periodically', 'always'],
+      default: 'periodically',
     },
   },
   members: servers('n'),

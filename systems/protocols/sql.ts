@@ -36,15 +36,15 @@ const describeClients = ({ dialect, open, levels }: SqlProtocol) => {
   )
   const transactional = clientsOf(
     () => dialect,
-    (context) =>
-      open(context as Target, (context.options.isolation ?? USUAL_LEVEL).replace('-', ' ')),
+    (context) => open(context as Target, String(context.options.isolation).replace('-', ' ')),
   )
   const { register, set } = single
   const isolation = {
+    type: 'choice',
     summary: 'isolation level of transactions',
-    default: USUAL_LEVEL,
     choices: Object.keys(levels),
-  }
+    default: USUAL_LEVEL,
+  } as const
   return {
     clients: {
       ...transactional,
@@ -53,7 +53,8 @@ const describeClients = ({ dialect, open, levels }: SqlProtocol) => {
       set,
     },
     options: { isolation, lists },
-    claims: ({ isolation: level = USUAL_LEVEL }: OptionValues) => {
+    claims: (options: OptionValues) => {
+      const level = String(options.isolation)
       const claim = {
         model: levels[level]!,
         says: `assumed for isolation=${level}; set another guarantee with --promise`,

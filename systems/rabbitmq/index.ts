@@ -2,12 +2,14 @@
  * RabbitMQ from Debian. Its queue is a Raft group (a quorum queue), or a classic queue that is mirrored on all nodes. The
  * partitions of a log are streams. Clients use any node, which forwards their messages to the leader of the queue.
  */
+
 import { defineSystem, type Image } from '../../harness/index.ts'
 import { servers } from '../shared/nodes.ts'
 import { openCommands } from './commands.ts'
 import { enableFeatures, primaries, ready, wallTime } from './health.ts'
 import { openLog } from './log.ts'
 import { spec } from './nodes.ts'
+import { rabbitOptions } from './options.ts'
 import { openQueue } from './queue.ts'
 
 const atLeastOnce =
@@ -41,27 +43,7 @@ export default defineSystem({
     finish: enableFeatures,
   },
   sizes: { default: 3, allowed: [1, 3, 5] },
-  options: {
-    queue: {
-      summary: 'type of the queue: a Raft group, or a classic queue with mirrors',
-      default: 'quorum',
-      choices: ['quorum', 'classic'],
-    },
-    receive: {
-      summary: 'how clients receive messages: one by one (basic.get), or by a short subscription',
-      default: 'get',
-      choices: ['get', 'subscribe'],
-    },
-    partitionHandling: {
-      summary: 'cluster_partition_handling (the default of RabbitMQ: ignore)',
-      default: 'pause_minority',
-      choices: ['pause_minority', 'autoheal', 'ignore'],
-    },
-    netTicktime: {
-      summary: 'time after which a silent node is considered down, s (net_ticktime)',
-      default: '60',
-    },
-  },
+  options: rabbitOptions,
   members: servers('n'),
   spec,
   ready,

@@ -6,7 +6,7 @@ it('starts RabbitMQ nodes that know each other', () => {
   const peers = system
     .members(3)
     .map((member, index) => ({ ...member, address: `198.18.0.${index + 10}` }))
-  const options = { ...defaultsOf(system.options), queue: 'classic', netTicktime: '5' }
+  const options = { ...defaultsOf(system.options), queue: 'classic', 'net-ticktime': 5 }
   const { env, files, settings } = system.spec(peers[1]!, peers, options)
   expect(env).toMatchObject({
     RABBITMQ_NODENAME: 'rabbit@n2',

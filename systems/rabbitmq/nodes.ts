@@ -2,9 +2,11 @@
  * How RabbitMQ nodes start. Each node's configuration lists all nodes, so they form a cluster by themselves. A restarted
  * node finds the cluster in its data.
  */
-import type { NodeSpec, OptionValues, Peer } from '../../harness/index.ts'
+
+import type { NodeSpec, Peer } from '../../harness/index.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'
 import { CONTROL_MODULE } from './control.ts'
+import type { RabbitOptions } from './options.ts'
 
 export const CLIENT_PORT = 5672
 
@@ -21,7 +23,7 @@ const PATH =
 
 const erlangName = ({ name }: Peer): string => `rabbit@${name}`
 
-export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues): NodeSpec => ({
+export const spec = (node: Peer, peers: readonly Peer[], options: RabbitOptions): NodeSpec => ({
   argv: ['sh', '-c', startScript(node)],
   env: {
     HOME,
@@ -33,12 +35,12 @@ export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues):
     // Runs the server without a shell around it.
     RUNNING_UNDER_SYSTEMD: 'true',
     // All nodes share the machine's processors, so idle schedulers sleep at once (rabbitmq.com, Runtime Tuning).
-    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: `+sbwt none +sbwtdcpu none +sbwtdio none -kernel net_ticktime ${options.netTicktime}`,
+    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: `+sbwt none +sbwtdcpu none +sbwtdio none -kernel net_ticktime ${options['net-ticktime']}`,
   },
   files: {
     [CONFIGURATION]: configuration(peers, options),
     [MODULE_FILE]: CONTROL_MODULE,
-    [QUEUE_TYPE_FILE]: options.queue!,
+    [QUEUE_TYPE_FILE]: options.queue,
   },
   dataFolder: DATA_FOLDER,
   settings: { init: true, hosts: peers.map(({ name, address }) => `${name}:${address}`) },
@@ -55,12 +57,12 @@ until ${call} -m < ${MODULE_FILE} && ${call} -a 'schism start'; do sleep 1; done
 exec rabbitmq-server`
 }
 
-const configuration = (peers: readonly Peer[], options: OptionValues): string =>
+const configuration = (peers: readonly Peer[], options: RabbitOptions): string =>
   [
     // By default the user "guest" may connect from the node itself only.
     'loopback_users = none',
     'log.console = true',
-    `cluster_partition_handling = ${options.partitionHandling}`,
+    `cluster_partition_handling = ${options['partition-handling']}`,
     'cluster_formation.peer_discovery_backend = classic_config',
     ...peers.map(
       (peer, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${erlangName(peer)}`,

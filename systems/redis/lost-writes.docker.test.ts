@@ -43,7 +43,7 @@ describe.each([
   it('acknowledges writes that the fail-over loses; those that WAIT for a replica it leaves open', async () => {
     const [primary] = await cluster.primaries()
     const plain = await open(primary!)
-    const careful = await open(primary!, { wait: '1' })
+    const careful = await open(primary!, { wait: 1 })
     // A replica that has just synchronised rewrites its log, and on a busy disk that takes its time.
     const replicated = (): Promise<unknown> =>
       careful.invoke({ f: 'add', value: REPLICATED }, never).catch((error: unknown) => error)

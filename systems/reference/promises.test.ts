@@ -4,7 +4,7 @@ import { unlimited } from '../../checkers/checker.ts'
 import { fileContentsWith } from '../../checkers/file-contents.ts'
 import readYourWrites from '../../checkers/read-your-writes.ts'
 import { typesOf } from '../../checkers/testing/verdicts.ts'
-import type { OptionValues, PlannedEpisode } from '../../harness/index.ts'
+import type { OptionTexts, PlannedEpisode } from '../../harness/index.ts'
 import { complaints, drawRun, playRun, targetsOf } from '../../harness/testing/trials.ts'
 
 test.each([
@@ -23,7 +23,7 @@ test.each([
 const play = (
   system: string,
   workload: string,
-  options: OptionValues,
+  options: OptionTexts,
   ...episodes: PlannedEpisode[]
 ) =>
   playRun({

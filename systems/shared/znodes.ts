@@ -63,16 +63,18 @@ export interface ZnodeDriver<S extends ZnodeSession = ZnodeSession> {
 
 export const recipeOptions = {
   reads: {
+    type: 'choice',
     summary:
       "plain: read from the client's own server, which may be stale; sync: call sync before each read",
-    default: 'sync',
     choices: ['plain', 'sync'],
+    default: 'sync',
   },
   recipe: {
+    type: 'choice',
     summary:
       'locks: with herd, all clients watch one znode; with queue, each watches the one before its own',
-    default: 'queue',
     choices: ['herd', 'queue'],
+    default: 'queue',
     drawn: ['herd', 'queue'],
   },
 } as const

@@ -5,6 +5,7 @@ import type {
   Client,
   ClientContext,
   Option,
+  Options,
   OptionValues,
   System,
 } from '../../harness/index.ts'
@@ -17,13 +18,13 @@ import { register, set } from './types/register.ts'
 import { listsAsRows, listsAsText, rwRegister } from './types/transactions.ts'
 
 /** @param open opens the connections of a client: one, or one for writing and one for reading */
-export const clientsOf = (
+export const clientsOf = <O extends Options = Options>(
   dialectOf: (options: OptionValues) => Dialect,
-  open: (context: ClientContext) => Promise<Connection | Session>,
+  open: (context: ClientContext<O>) => Promise<Connection | Session>,
 ) => {
   const client =
     <C extends Call>(operationOf: (options: OptionValues) => Operation<C>) =>
-    async (context: ClientContext): Promise<Client<C>> => {
+    async (context: ClientContext<O>): Promise<Client<C>> => {
       const opened = await open(context)
       const session = 'reads' in opened ? opened : { writes: opened, reads: opened }
       const close = (): void => {
@@ -46,11 +47,12 @@ export const clientsOf = (
 }
 
 /** The option of all SQL databases that says how lists are stored. */
-export const lists: Option = {
+export const lists = {
+  type: 'choice',
   summary: 'storage of a list: one row of text, or one row for each element',
-  default: 'text',
   choices: ['text', 'rows'],
-}
+  default: 'text',
+} as const satisfies Option
 
 /** The claims of a database by data type: those of single statements, and those of transactions. */
 export const claimsOf = ({

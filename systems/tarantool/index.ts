@@ -2,30 +2,20 @@
  * Tarantool 2.6.0, the only version in Debian, with synchronous replication: the primary commits a transaction when a majority has
  * it, and rolls it back after a time limit. This version shows a transaction to others before it is committed.
  */
+
 import { type Claim, defineSystem } from '../../harness/index.ts'
 import { servers } from '../shared/nodes.ts'
 import { openListAppend, openRegister, openRwRegister, openSet } from './clients.ts'
 import { primaries, ready, wallTime } from './health.ts'
 import { spec } from './nodes.ts'
+import { tarantoolOptions } from './options.ts'
 
 export default defineSystem({
   summary: 'Tarantool, one primary and replicas, synchronous replication to a majority',
   image: { packages: ['tarantool'] },
   version: '2.6.0',
   sizes: { default: 3, allowed: [3, 5] },
-  options: {
-    reads: {
-      summary:
-        "primary: read from the primary; confirmed: also write, and so wait for earlier transactions; own: read from the client's own instance",
-      default: 'primary',
-      choices: ['primary', 'confirmed', 'own'],
-    },
-    synchroTimeoutMs: {
-      summary:
-        'time after which the primary rolls back a transaction that no majority has, ms (the default of Tarantool: 5000)',
-      default: '1000',
-    },
-  },
+  options: tarantoolOptions,
   members: servers('t'),
   spec,
   hasAllInDataFolder: true,

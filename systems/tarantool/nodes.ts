@@ -2,8 +2,10 @@
  * How Tarantool's instances start. Version 2.6.0 has no elections: the first instance is the primary for good, and the others are
  * read-only.
  */
-import type { NodeSpec, OptionValues, Peer } from '../../harness/index.ts'
+
+import type { NodeSpec, Peer } from '../../harness/index.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'
+import type { TarantoolOptions } from './options.ts'
 
 export const PORT = 3301
 
@@ -13,7 +15,7 @@ const RECOVERY_SCRIPT = '/etc/schism/recover.lua'
 export const spec = (
   node: Peer,
   peers: readonly Peer[],
-  { synchroTimeoutMs }: OptionValues,
+  { 'synchro-timeout-ms': synchroTimeoutMs }: TarantoolOptions,
 ): NodeSpec => {
   const majority = Math.floor(peers.length / 2) + 1
   const isPrimary = node.name === peers[0]!.name
@@ -33,7 +35,7 @@ local settings = {
   replication_connect_quorum = has_data and ${majority} or ${peers.length},
   replication_timeout = 0.5,
   replication_synchro_quorum = ${majority},
-  replication_synchro_timeout = ${Number(synchroTimeoutMs) / 1000},
+  replication_synchro_timeout = ${synchroTimeoutMs / 1000},
   read_only = ${!isPrimary},
 }
 box.cfg(settings)

@@ -19,7 +19,7 @@ test('the first instance is the primary, and a majority confirms its transaction
     .map((member, index) => ({ ...member, address: `198.18.0.${index + 10}` }))
   const [first, second] = peers.map(
     (peer) =>
-      system.spec(peer, peers, { reads: 'primary', synchroTimeoutMs: '1500' }).files![
+      system.spec(peer, peers, { reads: 'primary', 'synchro-timeout-ms': 1500 }).files![
         '/etc/schism/init.lua'
       ],
   )

@@ -2,12 +2,13 @@
  * ZooKeeper 3.8 from Debian. Each server answers its clients' reads from its own copy and forwards their writes to the
  * leader.
  */
+
 import { defineSystem } from '../../harness/index.ts'
 import { servers } from '../shared/nodes.ts'
-import { recipeOptions } from '../shared/znodes.ts'
 import { clients } from './clients.ts'
 import { primaries, ready, wallTime } from './health.ts'
 import { spec } from './nodes.ts'
+import { zookeeperOptions } from './options.ts'
 import { openWatch } from './watch.ts'
 
 const source = 'ZooKeeper, Internals: Consistency Guarantees'
@@ -30,20 +31,7 @@ export default defineSystem({
   },
   upgrades: { steps: ['3.8.0', '3.9.3', '3.9.6'] },
   sizes: { default: 3, allowed: [3, 5] },
-  options: {
-    ...recipeOptions,
-    watches: {
-      summary:
-        'persistent: one persistent watch for each session; mixed: also a one-time watch of the same znode',
-      default: 'persistent',
-      choices: ['persistent', 'mixed'],
-    },
-    tickTimeMs: {
-      summary:
-        'tickTime, ms; a silent leader is replaced after 5 ticks (default of ZooKeeper: 2000)',
-      default: '1000',
-    },
-  },
+  options: zookeeperOptions,
   members: servers('z'),
   spec,
   hasAllInDataFolder: true,

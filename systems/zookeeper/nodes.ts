@@ -2,8 +2,10 @@
  * How ZooKeeper servers start: with the limits of the sample configuration (zoo_sample.cfg) and shorter ticks. The class
  * path lists only the needed packages, because the folder contains several loggers that conflict.
  */
-import type { NodeSpec, OptionValues, Peer } from '../../harness/index.ts'
+
+import type { NodeSpec, Peer } from '../../harness/index.ts'
 import { DATA_FOLDER, numberOf } from '../shared/nodes.ts'
+import type { ZookeeperOptions } from './options.ts'
 
 export const CLIENT_PORT = 2181
 const QUORUM_PORT = 2888
@@ -21,7 +23,7 @@ const jars = [
   'slf4j-simple',
 ]
 
-export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues): NodeSpec => ({
+export const spec = (node: Peer, peers: readonly Peer[], options: ZookeeperOptions): NodeSpec => ({
   argv: [
     'sh',
     '-c',
@@ -43,7 +45,10 @@ export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues):
   dataFolder: DATA_FOLDER,
 })
 
-const configuration = (peers: readonly Peer[], { tickTimeMs }: OptionValues): string =>
+const configuration = (
+  peers: readonly Peer[],
+  { 'tick-time-ms': tickTimeMs }: ZookeeperOptions,
+): string =>
   [
     `tickTime=${tickTimeMs}`,
     'initLimit=10',

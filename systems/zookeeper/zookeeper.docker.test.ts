@@ -28,7 +28,7 @@ describe('an ensemble of ZooKeeper', () => {
       system,
       nodes: 3,
       // A follower that is cut off goes on answering for five ticks: ten seconds to look at it.
-      options: { reads: 'sync', tickTimeMs: '2000' },
+      options: { reads: 'sync', 'tick-time-ms': 2000 },
       needs: { 'lose-unsynced': ['processes', 'volume'] },
       progress: () => {},
       signal: never,

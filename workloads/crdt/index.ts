@@ -35,20 +35,25 @@ export default defineWorkload({
   safe: ['read'],
   options: {
     type: {
+      type: 'choice',
       summary: 'data type to test',
-      default: 'all',
       choices: ['all', ...names],
+      default: 'all',
     },
-    objects: { summary: 'objects of each type', default: '3' },
+    objects: { type: 'integer', summary: 'objects of each type', min: 1, max: 1000, default: 3 },
     'settle-ms': {
-      summary: 'pause before the final reads, and then the time for replicas to converge, ms',
-      default: '2000',
+      type: 'integer',
+      summary: 'pause before the final reads, and then the time for replicas to converge',
+      unit: 'ms',
+      min: 0,
+      max: 3_600_000,
+      default: 2000,
     },
   },
   plan({ random, options }) {
     const chosen = crdts.filter(({ name }) => options.type === 'all' || options.type === name)
     const keys = chosen.flatMap(({ name }) =>
-      Array.from({ length: Math.max(1, Number(options.objects)) }, (_, n) => `${name}/${n}`),
+      Array.from({ length: options.objects }, (_, n) => `${name}/${n}`),
     )
     const read = (key: string): CrdtCall => ({ f: 'read', key, value: null })
     const chance = stream(random.fork('crdt').seed)
@@ -57,7 +62,7 @@ export default defineWorkload({
       if (draws.int(1, READS) === 1) return [read(key), id]
       return [{ ...drawUpdate(key.split('/')[0]!, id, draws), key }, id + 1]
     })
-    const settleNs = milliseconds(Number(options['settle-ms']))
+    const settleNs = milliseconds(options['settle-ms'])
     const checkers = chosen.map((crdt): [string, Checker<CrdtCall>] => [
       `strong-eventual ${crdt.name}`,
       onType(crdt.name, strongEventualWith({ crdt })),

@@ -27,13 +27,14 @@ export default {
   options: {
     ...set.options,
     topology: {
+      type: 'choice',
       summary: 'neighbours that nodes are told',
-      default: 'grid',
       choices: Object.keys(topologies),
+      default: 'grid',
     },
   },
   setUp: (nodes, options) => {
-    const areNeighbours = topologies[options.topology!]!
+    const areNeighbours = topologies[String(options.topology)]!
     const neighboursOf = (a: number) =>
       nodes.filter((_, b) => a !== b && areNeighbours(Math.min(a, b), Math.max(a, b), nodes.length))
     return [

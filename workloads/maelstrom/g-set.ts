@@ -34,13 +34,13 @@ export const openSet = (type: string, one: string, all: string): OpenClient => {
   })
 }
 
-export default defineProgramWorkload<SetCall>({
+export default defineProgramWorkload<SetCall, typeof settleOption>({
   summary: 'a grow-only set: is every acknowledged element on every node in the end?',
   claim: promise('eventual', 'every acknowledged element reaches every node'),
   safe: ['read'],
   options: settleOption,
   plan({ random, options }) {
-    const withinNs = milliseconds(Number(options['settle-ms']))
+    const withinNs = milliseconds(options['settle-ms'])
     const acknowledged = new Set<unknown>()
     const isComplete = (elements: readonly number[]): boolean =>
       elements.filter((one) => acknowledged.has(one)).length === acknowledged.size

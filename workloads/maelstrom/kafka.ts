@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import type { Operation } from '../../checkers/history/history.ts'
 import type { Checker, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
-import log from '../log.ts'
+import log, { logOptions } from '../log.ts'
 import {
   type Ask,
   afterFinalReads,
@@ -81,13 +81,13 @@ const findUnseen: Checker = (history) => {
 export default defineProgramWorkload({
   ...log,
   plan: (context) => {
-    const plan = log.plan(context)
+    const plan = log.plan({ ...context, options: { ...context.options, commits: false } })
     return { ...plan, checkers: { ...plan.checkers, delivery: afterFinalReads(findUnseen) } }
   },
   claim: promise('sequential', 'each offset has one message, and polls skip none'),
   options: {
-    partitions: { ...log.options.partitions!, summary: 'number of keys' },
-    'read-ms': { ...log.options['read-ms']!, default: '10000' },
+    partitions: { ...logOptions.partitions, summary: 'number of keys' },
+    'read-ms': { ...logOptions['read-ms'], default: 10_000 },
   },
   open: openWith<LogCall>(() => {
     let offsets: Record<string, number> = {}

@@ -25,7 +25,7 @@ const answer = z.object({ value: z.int() })
 const MOST_DELTA = 4
 
 export const defineCounter = (summary: string, leastDelta: number): ProgramWorkload =>
-  defineProgramWorkload<Call>({
+  defineProgramWorkload<Call, typeof settleOption>({
     summary,
     claim: promise('eventual', 'in the end, every node reads the sum of all deltas'),
     safe: ['read'],
@@ -38,7 +38,7 @@ export const defineCounter = (summary: string, leastDelta: number): ProgramWorkl
         ]),
         // A sum that is right may still become wrong, when a late retry counts twice. So the reads wait for the whole time.
         final: later(
-          milliseconds(Number(options['settle-ms'])),
+          milliseconds(options['settle-ms']),
           timeLimit(LAST_ROUND_NS, readByAll([read])),
         ),
         checkers: {

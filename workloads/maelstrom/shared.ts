@@ -82,8 +82,8 @@ export const promise = (model: Claim['model'], says: string): Claim => ({
   says: `${says} (Maelstrom)`,
 })
 
-export const defineProgramWorkload = <C extends Call>(
-  workload: Omit<Workload<'program', Options, C>, 'client'> & Omit<ProgramWorkload, keyof Workload>,
+export const defineProgramWorkload = <C extends Call, const O extends Options>(
+  workload: Omit<Workload<'program', O, C>, 'client'> & Omit<ProgramWorkload, keyof Workload>,
 ): ProgramWorkload => ({ ...workload, client: 'program' }) as unknown as ProgramWorkload
 
 /** How long final reads that fail are tried again. */
@@ -91,10 +91,14 @@ export const LAST_ROUND_NS = 4e9
 
 export const settleOption = {
   'settle-ms': {
-    summary: 'longest time for the nodes to converge at the end, ms',
-    default: '10000',
+    type: 'integer',
+    summary: 'longest time for the nodes to converge at the end',
+    unit: 'ms',
+    min: 0,
+    max: 3_600_000,
+    default: 10_000,
   },
-}
+} as const
 
 /** If a run ends early, nodes had no time to converge, and what they lack proves nothing. */
 export const afterFinalReads =

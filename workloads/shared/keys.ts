@@ -12,13 +12,20 @@ import {
 import type { Call, Generator, Key, Random } from '../../harness/index.ts'
 
 export const threadsPerKey = {
+  type: 'integer',
   summary: 'client threads that share a key',
-  default: '5',
-  drawn: ['2', '5', '12'],
+  min: 1,
+  max: 10_000,
+  default: 5,
+  drawn: [2, 5, 12],
 } as const
 export const graceOption = {
-  summary: 'how long work may go on after the last fault, ms',
-  default: String(GRACE_MS),
+  type: 'integer',
+  summary: 'how long work may go on after the last fault',
+  unit: 'ms',
+  min: 0,
+  max: 3_600_000,
+  default: GRACE_MS,
 } as const
 
 /** Groups of threads make so many calls on a key, and then use a new one. @param draw gets the number of the call, from 1 */

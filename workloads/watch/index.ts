@@ -20,41 +20,71 @@ export default defineWorkload({
   client: 'watch',
   safe: ['read', 'watch'],
   options: {
-    keys: { summary: 'number of keys; with more keys, each is written less often', default: '5' },
-    deletes: { summary: 'one change of so many is a delete; 0: none', default: '4' },
+    keys: {
+      type: 'integer',
+      summary: 'number of keys; with more keys, each is written less often',
+      min: 1,
+      max: 10_000,
+      default: 5,
+    },
+    deletes: {
+      type: 'integer',
+      summary: 'one change of so many is a delete; 0: none',
+      min: 0,
+      max: 1_000_000,
+      default: 4,
+    },
     'load-ms': {
+      type: 'integer',
       summary:
-        'time for writes to other keys after each transaction, ms; a node that misses many of them needs a snapshot',
-      default: '200',
+        'time for writes to other keys after each transaction; a node that misses many of them needs a snapshot',
+      unit: 'ms',
+      min: 0,
+      max: 3_600_000,
+      default: 200,
     },
     compact: {
+      type: 'integer',
       summary: 'transactions between two compactions of the history; 0: none',
-      default: '0',
-      drawn: ['0', '20'],
+      min: 0,
+      max: 1_000_000,
+      default: 0,
+      drawn: [0, 20],
     },
     progress: {
+      type: 'flag',
       summary: 'whether new watches ask for a progress notice',
-      default: 'no',
-      choices: ['no', 'yes'],
-      drawn: ['no', 'yes'],
+      default: false,
+      drawn: [false, true],
     },
-    'watch-ms': { summary: 'duration of one call of a watch, ms', default: '500' },
+    'watch-ms': {
+      type: 'integer',
+      summary: 'duration of one call of a watch',
+      unit: 'ms',
+      min: 1,
+      max: 3_600_000,
+      default: 500,
+    },
     'grace-ms': {
-      summary: 'time for watches to report the last changes, ms',
-      default: '10000',
+      type: 'integer',
+      summary: 'time for watches to report the last changes',
+      unit: 'ms',
+      min: 0,
+      max: 3_600_000,
+      default: 10_000,
     },
   },
   plan({ random, threads, options, claimed }) {
-    const forMs = Number(options['watch-ms'])
-    const graceMs = Number(options['grace-ms'])
+    const forMs = options['watch-ms']
+    const graceMs = options['grace-ms']
     const writers = Math.max(1, Math.floor(threads * WRITERS))
     const writer = Writer.start(stream(random.fork('writer').seed), {
-      keys: Number(options.keys),
-      deleteEvery: Number(options.deletes),
-      loadMs: Number(options['load-ms']),
-      compactEvery: Number(options.compact),
+      keys: options.keys,
+      deleteEvery: options.deletes,
+      loadMs: options['load-ms'],
+      compactEvery: options.compact,
     })
-    const habits = { forMs, progress: options.progress === 'yes' }
+    const habits = { forMs, progress: options.progress }
     const watchers = Array.from({ length: threads - writers }, (_, nth) => {
       const choices = stream(random.fork(`watcher ${nth}`).seed)
       return [1, Watcher.start(choices, habits)] as const

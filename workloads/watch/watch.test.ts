@@ -1,8 +1,10 @@
 /** The workload against a watch server in memory: a correct one passes, and each mistake of a real system is found. */
+
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../checkers/checker.ts'
 import { seconds } from '../../harness/clock.ts'
 import { phases, stagger, stream, timeLimit } from '../../harness/generators/index.ts'
+import type { OptionValues } from '../../harness/index.ts'
 import {
   random,
   type WatchCall,
@@ -79,7 +81,7 @@ class Server {
   }
 }
 
-const run = async (options: Record<string, string>, mistake?: Mistake): Promise<Verdict> => {
+const run = async (options: OptionValues, mistake?: Mistake): Promise<Verdict> => {
   const defaults = Object.entries(workload.options).map(([name, option]) => [name, option.default])
   const plan = workload.plan({
     random: random(1),
@@ -97,12 +99,12 @@ const run = async (options: Record<string, string>, mistake?: Mistake): Promise<
 }
 
 describe('a watch server', () => {
-  test.each([
+  test.each<OptionValues>([
     {},
-    { compact: '5' },
-    { progress: 'yes' },
-    { 'load-ms': '0' },
-    { keys: '1', deletes: '0', compact: '5' },
+    { compact: 5 },
+    { progress: true },
+    { 'load-ms': 0 },
+    { keys: 1, deletes: 0, compact: 5 },
   ])('that is correct passes with %o', async (options) => {
     expect(await run(options)).toMatchObject({ valid: true })
   })
@@ -110,9 +112,9 @@ describe('a watch server', () => {
   test.each([
     ['rewinds', 'out-of-order', {}],
     ['ignores-future', 'before-start', {}],
-    ['forgets-deletes', 'missing', { compact: '5' }],
+    ['forgets-deletes', 'missing', { compact: 5 }],
     ['goes-silent', 'undelivered', {}],
-    ['early-progress', 'after-progress', { progress: 'yes' }],
+    ['early-progress', 'after-progress', { progress: true }],
   ] as const)('that %s violates its promise: %s', async (mistake, type, options) => {
     const verdict = await run(options, mistake)
     const types = verdict.valid === false ? verdict.anomalies.map((anomaly) => anomaly.type) : []

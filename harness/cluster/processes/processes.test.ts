@@ -33,7 +33,7 @@ test('a seed loses the same messages, whatever else is sent between them', async
     } as unknown as ProgramNode
     const router = new Router(
       new Map(Object.entries({ n0: node, n1: node })),
-      { latency: '0' },
+      { latency: 0, 'latency-dist': 'constant', 'init-ms': 1000 },
       random(seed),
       realClock(),
     )

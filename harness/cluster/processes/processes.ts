@@ -1,4 +1,5 @@
 /** A cluster of processes on this machine that speak Maelstrom's protocol. It needs no containers and no privileges. */
+
 import { spawn } from 'node:child_process'
 import { mkdtempSync } from 'node:fs'
 import { readdir, rm, writeFile } from 'node:fs/promises'
@@ -16,6 +17,7 @@ import { random } from '../../random.ts'
 import type { ClusterRequest, Environment, RunningCluster } from '../cluster.ts'
 import { simLinks, simTraffic } from '../sim/capabilities.ts'
 import { HAS_SIGNALS, ProgramNode, type ProgramNodeContext } from './node.ts'
+import type { ProgramOptions } from './options.ts'
 import { Router } from './router.ts'
 
 export const processAbilities: readonly Ability[] = [
@@ -89,7 +91,7 @@ class ProcessCluster {
     )
     this.router = new Router(
       this.nodes,
-      request.options,
+      request.options as ProgramOptions,
       random(program.seed).fork('network'),
       clock,
     )
@@ -177,8 +179,8 @@ class ProcessCluster {
 
   private async initialize(node: ProgramNode): Promise<void> {
     const { pid, name } = node
-    const { signal, options } = this.request
-    const withinMs = Number(options['init-ms'])
+    const { signal } = this.request
+    const withinMs = (this.request.options as ProgramOptions)['init-ms']
     const conversation = await this.router.directClients.open(name)
     this.conversations.add(conversation)
     const init = { type: 'init', node_id: name, node_ids: [...this.nodes.keys()] }

@@ -5,13 +5,13 @@
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
 import { isClient } from '../../../results/report/message-lines.ts'
 import { type Clock, milliseconds } from '../../clock.ts'
-import type { OptionValues } from '../../plugin/options.ts'
 import type { Message } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
 import { MessageLog } from '../message-log.ts'
 import { SimClients } from '../sim/clients.ts'
 import { SimNetwork } from '../sim/network.ts'
 import type { ProgramNode } from './node.ts'
+import type { ProgramOptions } from './options.ts'
 import { createServices, type Service } from './services.ts'
 import { Timers } from './timers.ts'
 
@@ -40,7 +40,7 @@ export class Router {
 
   constructor(
     private readonly nodes: ReadonlyMap<string, ProgramNode>,
-    private readonly options: OptionValues,
+    private readonly options: ProgramOptions,
     private readonly random: Random,
     clock: Clock,
   ) {
@@ -135,7 +135,7 @@ export class Router {
 
   private drawLatencyMs({ src, dest }: Message): number {
     const { latency, 'latency-dist': distribution } = this.options
-    const mean = isClient(src) || isClient(dest) ? 0 : Number(latency)
+    const mean = isClient(src) || isClient(dest) ? 0 : latency
     if (mean === 0 || distribution === 'constant') return mean
     const drawn = this.chance().float()
     return mean * (distribution === 'uniform' ? 2 * drawn : -Math.log(1 - drawn))

@@ -3,6 +3,7 @@
 import { monotonicMs } from '../../clock.ts'
 import type { RunningCluster } from '../../cluster/cluster.ts'
 import type { Client } from '../../plugin/client.ts'
+import type { OptionValues } from '../../plugin/options.ts'
 import type { System } from '../../plugin/system.ts'
 
 const TIMEOUT_MS = 1000
@@ -18,7 +19,7 @@ export class Writers {
   constructor(
     private readonly cluster: RunningCluster,
     private readonly system: System,
-    private readonly options: Readonly<Record<string, string>>,
+    private readonly options: OptionValues,
     private readonly heard: () => void,
   ) {
     const serving = cluster.nodes.filter(({ serves }) => serves)

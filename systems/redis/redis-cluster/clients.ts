@@ -1,7 +1,7 @@
 /** The data types of Redis with Sentinel, on keys that are spread over the shards. */
+
 import type {
   Client,
-  ClientContext,
   ListAppendCall,
   LogCall,
   RegisterCall,
@@ -10,24 +10,25 @@ import type {
 import { registerOf, Session, setOf } from '../redis-sentinel/clients.ts'
 import { listAppendOf } from '../redis-sentinel/list-append.ts'
 import { logOf } from '../redis-sentinel/log.ts'
+import type { ServerContext } from '../redis-sentinel/options.ts'
 import { openCluster } from './connection.ts'
 
 /** One in each of three shards. */
 export const SET_KEYS = ['set:0', 'set:1', 'set:2']
 
-export const openRegister = async (context: ClientContext): Promise<Client<RegisterCall>> =>
+export const openRegister = async (context: ServerContext): Promise<Client<RegisterCall>> =>
   registerOf(await open(context))
 
-export const openSet = async (context: ClientContext): Promise<Client<SetCall>> =>
+export const openSet = async (context: ServerContext): Promise<Client<SetCall>> =>
   setOf(await open(context), SET_KEYS)
 
-export const openListAppend = async (context: ClientContext): Promise<Client<ListAppendCall>> =>
+export const openListAppend = async (context: ServerContext): Promise<Client<ListAppendCall>> =>
   listAppendOf(await open(context), context)
 
-export const openLog = async (context: ClientContext): Promise<Client<LogCall>> =>
+export const openLog = async (context: ServerContext): Promise<Client<LogCall>> =>
   logOf(await open(context))
 
-const open = async ({ cluster, options }: ClientContext): Promise<Session> => {
+const open = async ({ cluster, options }: ServerContext): Promise<Session> => {
   const connection = await openCluster(cluster.nodes, options)
   return new Session(connection, connection, Number(options.wait))
 }

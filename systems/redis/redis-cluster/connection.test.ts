@@ -1,14 +1,12 @@
 /** The cluster client against servers that redirect, hang up or do not run: what it then claims. */
+
 import type { Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
-import {
-  type ClientContext,
-  type ClusterNode,
-  DefiniteError,
-  type RegisterCall,
-} from '../../../harness/index.ts'
+import { defaultsOf } from '../../../harness/define.ts'
+import { type ClusterNode, DefiniteError, type RegisterCall } from '../../../harness/index.ts'
 import { clusterOf, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
 import { SERVER_PORT } from '../../shared/redis.ts'
+import { type ServerContext, serverOptions } from '../redis-sentinel/options.ts'
 import { listenScripted, says } from '../testing/scripted-server.ts'
 import { openRegister } from './clients.ts'
 
@@ -24,7 +22,7 @@ const HOST = '127.0.0.1'
 const serve = async (
   write: (socket: Socket) => void,
 ): Promise<{
-  readonly context: ClientContext
+  readonly context: ServerContext
   readonly commands: readonly (readonly string[])[]
 }> => {
   const owner = await listenScripted(loopbacks[1], { cluster: () => {}, set: write })
@@ -38,7 +36,7 @@ const serve = async (
     endpoint: (port) => ({ host: HOST, port: port === SERVER_PORT ? other.port : port }),
   }
   return {
-    context: { cluster: clusterOf([node]), node, options: { reads: 'primary', wait: '0' } },
+    context: { cluster: clusterOf([node]), node, options: defaultsOf(serverOptions) },
     commands: [other.commands, owner.commands],
   }
 }

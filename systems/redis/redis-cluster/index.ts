@@ -2,14 +2,15 @@
  * Redis Cluster: three shards, each with a primary and replicas that follow it asynchronously. The primaries elect a replica of a
  * shard whose primary they do not reach. Clients find the server that has a key by the library's cluster client.
  */
+
 import { type Claim, defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
 import { openCommands } from '../redis-sentinel/commands.ts'
 import redisSentinel from '../redis-sentinel/index.ts'
-import { serverOptions } from '../redis-sentinel/options.ts'
 import { openListAppend, openLog, openRegister, openSet } from './clients.ts'
 import { primaries, ready, wallTime } from './health.ts'
 import { SHARDS, spec } from './nodes.ts'
+import { clusterOptions } from './options.ts'
 
 const source = 'redis.io, Scale with Redis Cluster'
 
@@ -28,14 +29,7 @@ export default defineSystem({
   versions: redisSentinel.versions!,
   upgrades: redisSentinel.upgrades!,
   sizes: { default: 2 * SHARDS, allowed: [SHARDS, 2 * SHARDS, 3 * SHARDS] },
-  options: {
-    ...serverOptions,
-    nodeTimeoutMs: {
-      summary:
-        'time without an answer after which the other primaries replace a primary, ms (the default of Redis: 15000)',
-      default: '2000',
-    },
-  },
+  options: clusterOptions,
   members: servers('r'),
   spec,
   hasAllInDataFolder: true,
@@ -51,10 +45,10 @@ export default defineSystem({
     log: openLog,
     commands: openCommands,
   },
-  claims({ wait = '0' }) {
+  claims({ wait }) {
     const claim: Claim = {
       model: 'best-effort',
-      says: wait === '0' ? says : `${says}; ${withWait}`,
+      says: wait === 0 ? says : `${says}; ${withWait}`,
     }
     return { register: claim, set: claim, 'list-append': claim, log: claim, commands: claim }
   },

@@ -2,9 +2,11 @@
  * How the servers of a cluster start. Each finds the whole cluster in its list of nodes (`nodes.conf`), as it would be after
  * `redis-cli --cluster create`, and keeps that list up to date from then on.
  */
-import type { NodeSpec, OptionValues, Peer } from '../../../harness/index.ts'
+
+import type { NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
 import { SERVER_PORT } from '../../shared/redis.ts'
+import type { ClusterOptions } from './options.ts'
 
 /** Each shard has a primary and the same number of replicas. */
 export const SHARDS = 3
@@ -15,7 +17,7 @@ const OWN_LIST = `${DATA_FOLDER}/nodes.conf`
 const FIRST_LIST = '/etc/schism/nodes.conf'
 const CONFIGURATION = '/etc/schism/server.conf'
 
-export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues): NodeSpec => ({
+export const spec = (node: Peer, peers: readonly Peer[], options: ClusterOptions): NodeSpec => ({
   argv: [
     'sh',
     '-c',
@@ -32,8 +34,8 @@ export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues):
 const serverConfiguration = ({
   appendonly,
   appendfsync,
-  nodeTimeoutMs,
-}: OptionValues): readonly string[] => [
+  'node-timeout-ms': nodeTimeoutMs,
+}: ClusterOptions): readonly string[] => [
   `port ${SERVER_PORT}`,
   'bind 0.0.0.0',
   'protected-mode no',

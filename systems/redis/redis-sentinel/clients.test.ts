@@ -1,16 +1,13 @@
 /** The client against servers that answer, hang up or hang, on loopback: what it then claims. */
+
 import type { Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import {
-  type ClientContext,
-  DefiniteError,
-  type OptionValues,
-  Refused,
-  type RegisterCall,
-} from '../../../harness/index.ts'
+import { defaultsOf } from '../../../harness/define.ts'
+import { DefiniteError, Refused, type RegisterCall } from '../../../harness/index.ts'
 import { clusterOf, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
 import { type Behaviour, listenScripted, says } from '../testing/scripted-server.ts'
 import { openRegister } from './clients.ts'
+import { type ServerContext, serverOptions } from './options.ts'
 
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
 
@@ -61,7 +58,7 @@ describe("Redis' client", () => {
     // The write is done; that the server is a replica by now does not undo it.
     ['the server refuses to wait', '-READONLY You are a replica\r\n'],
   ])('claims nothing about a write when %s', async (_, reply) => {
-    const { context } = await serve({ set: says('+OK\r\n'), wait: says(reply) }, { wait: '2' })
+    const { context } = await serve({ set: says('+OK\r\n'), wait: says(reply) }, { wait: 2 })
     const client = await openRegister(context)
     expect(await failureOf(client, write)).not.toBeInstanceOf(DefiniteError)
     await client.close()
@@ -89,19 +86,22 @@ const loopback = new Loopback()
 afterEach(() => loopback.stop())
 
 interface Served {
-  readonly context: ClientContext
+  readonly context: ServerContext
   /** The names of the commands that came, in order. */
   readonly commands: readonly string[]
   readonly sockets: ReadonlySet<Socket>
 }
 
 /** One server that is Sentinel and primary at once, with a behaviour of its own for some commands. */
-const serve = async (behaviour: Behaviour, options: OptionValues = {}): Promise<Served> => {
+const serve = async (
+  behaviour: Behaviour,
+  options: Partial<ServerContext['options']> = {},
+): Promise<Served> => {
   const { port, commands } = await listenScripted(loopback, { ...defaults, ...behaviour })
   const endpoint = (): { host: string; port: number } => ({ host: '127.0.0.1', port })
   const node = { name: 'r1', role: 'server', serves: true, address: '198.18.0.10', endpoint }
   const cluster = clusterOf([node, { ...node, name: 's1', role: 'sentinel', serves: false }])
-  const all = { reads: 'primary', wait: '0', ...options }
+  const all = { ...defaultsOf(serverOptions), ...options }
   return { context: { cluster, node, options: all }, commands, sockets: loopback.sockets }
 }
 

@@ -2,11 +2,11 @@
  * The data types of Redis. Registers are strings and sets are sets. Compare-and-set is a script, which Redis executes
  * atomically. It is declared as writing, so that a replica refuses it instead of comparing with a stale value.
  */
+
 import type { Cluster, Redis } from 'ioredis'
 import {
   type Call,
   type Client,
-  type ClientContext,
   DefiniteError,
   type RegisterCall,
   type SetCall,
@@ -14,11 +14,12 @@ import {
 import { onRegisters, onSet, type Perform, parseWhole, wholeOrNull } from '../../shared/clients.ts'
 import { openPrimary, openReplica } from './connection.ts'
 import { classifyError } from './errors.ts'
+import type { ServerContext } from './options.ts'
 
-export const openRegister = async (context: ClientContext): Promise<Client<RegisterCall>> =>
+export const openRegister = async (context: ServerContext): Promise<Client<RegisterCall>> =>
   registerOf(await open(context))
 
-export const openSet = async (context: ClientContext): Promise<Client<SetCall>> =>
+export const openSet = async (context: ServerContext): Promise<Client<SetCall>> =>
   setOf(await open(context))
 
 const COMPARE_AND_SET = `#!lua
@@ -68,7 +69,7 @@ export const reply = <R, T>(command: Promise<R>, read: (reply: R) => T | Promise
     throw classifyError(error)
   })
 
-export const open = async ({ cluster, node, options }: ClientContext): Promise<Session> => {
+export const open = async ({ cluster, node, options }: ServerContext): Promise<Session> => {
   const primary = await openPrimary(cluster, node)
   if (options.reads !== 'replica') return new Session(primary, primary, Number(options.wait))
   try {

@@ -3,6 +3,7 @@
  * three Sentinels that promote a replica when they agree that the primary is down. Stock settings apart
  * from what `nodes.ts` names. Clients find the primary through Sentinel, as applications do.
  */
+
 import { type Claim, defineSystem } from '../../../harness/index.ts'
 import { openRegister, openSet } from './clients.ts'
 import { openCommands } from './commands.ts'
@@ -10,7 +11,7 @@ import { primaries, ready, wallTime } from './health.ts'
 import { openListAppend } from './list-append.ts'
 import { openLog } from './log.ts'
 import { members, spec } from './nodes.ts'
-import { serverOptions } from './options.ts'
+import { sentinelOptions } from './options.ts'
 import { openWatch } from './watch.ts'
 
 const says =
@@ -35,18 +36,7 @@ export default defineSystem({
   },
   upgrades: { steps: ['6.0.16', '7.0.15', '8.0.2', '8.8.0'] },
   sizes: { default: 3, allowed: [3, 5] },
-  options: {
-    ...serverOptions,
-    downAfterMs: {
-      summary:
-        "time without an answer after which Sentinel considers the primary down, ms (Sentinel's default: 30000)",
-      default: '2000',
-    },
-    failoverTimeoutMs: {
-      summary: "Sentinel's failover-timeout, ms (its default: 180000)",
-      default: '6000',
-    },
-  },
+  options: sentinelOptions,
   members,
   spec,
   hasAllInDataFolder: true,
@@ -61,8 +51,8 @@ export default defineSystem({
     commands: openCommands,
     log: openLog,
   },
-  claims({ wait = '0' }) {
-    const words = wait === '0' ? says : `${says}; ${withWait}`
+  claims({ wait }) {
+    const words = wait === 0 ? says : `${says}; ${withWait}`
     const claim: Claim = { model: 'best-effort', says: words }
     const watch: Claim = {
       model: 'best-effort',

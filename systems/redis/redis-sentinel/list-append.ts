@@ -2,6 +2,7 @@
  * Transactions on lists, either with MULTI and EXEC or in a script. Redis executes their commands without others in between,
  * and cannot roll back.
  */
+
 import type {
   Client,
   ClientContext,
@@ -10,8 +11,9 @@ import type {
 } from '../../../harness/index.ts'
 import { parseWhole } from '../../shared/clients.ts'
 import { type Connection, open, reply, type Session } from './clients.ts'
+import type { ServerContext } from './options.ts'
 
-export const openListAppend = async (context: ClientContext): Promise<Client<ListAppendCall>> =>
+export const openListAppend = async (context: ServerContext): Promise<Client<ListAppendCall>> =>
   listAppendOf(await open(context), context)
 
 /** A client of lists that uses the connections of a session. */

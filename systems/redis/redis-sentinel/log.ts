@@ -1,15 +1,11 @@
 /**
  * A log whose partitions are streams of Redis. The ID of an entry, a time in ms and a number, becomes one number as its offset.
  */
-import {
-  type Client,
-  type ClientContext,
-  DefiniteError,
-  type LogCall,
-  type LogPoll,
-} from '../../../harness/index.ts'
+
+import { type Client, DefiniteError, type LogCall, type LogPoll } from '../../../harness/index.ts'
 import { parseWhole } from '../../shared/clients.ts'
 import { type Connection, open, reply, type Session } from './clients.ts'
+import type { ServerContext } from './options.ts'
 
 /** More entries than one client adds in a millisecond. */
 const IDS_PER_MS = 4096
@@ -25,7 +21,7 @@ export const offsetOf = (id: string): number => {
 export const idOf = (offset: number): string =>
   `${Math.floor(offset / IDS_PER_MS)}-${offset % IDS_PER_MS}`
 
-export const openLog = async (context: ClientContext): Promise<Client<LogCall>> =>
+export const openLog = async (context: ServerContext): Promise<Client<LogCall>> =>
   logOf(await open(context))
 
 /** A client of a log that uses the connections of a session. */

@@ -3,9 +3,11 @@
  * restarted one needs the last version. So the configuration is in the data folder, and the initial one is copied there only
  * at the first start. It lists all Sentinels and replicas, which saves the seconds that Sentinels need to find each other.
  */
-import type { Member, NodeSpec, OptionValues, Peer } from '../../../harness/index.ts'
+
+import type { Member, NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER, servers } from '../../shared/nodes.ts'
 import { SERVER_PORT } from '../../shared/redis.ts'
+import type { SentinelOptions } from './options.ts'
 
 export const SENTINEL_PORT = 26379
 
@@ -19,7 +21,7 @@ export const members = (nodes: number): readonly Member[] => [
   ...servers('s')(SENTINELS).map((member) => ({ ...member, role: 'sentinel', serves: false })),
 ]
 
-export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues): NodeSpec =>
+export const spec = (node: Peer, peers: readonly Peer[], options: SentinelOptions): NodeSpec =>
   node.role === 'sentinel'
     ? started('sentinel', sentinelConf(node, peers, options))
     : started('server', serverConf(node, peers, options))
@@ -27,7 +29,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues):
 const serverConf = (
   node: Peer,
   peers: readonly Peer[],
-  options: OptionValues,
+  options: SentinelOptions,
 ): readonly string[] => {
   const [first] = serversOf(peers)
   return [
@@ -47,7 +49,7 @@ const serverConf = (
 const sentinelConf = (
   node: Peer,
   peers: readonly Peer[],
-  { downAfterMs, failoverTimeoutMs }: OptionValues,
+  { 'down-after-ms': downAfterMs, 'failover-timeout-ms': failoverTimeoutMs }: SentinelOptions,
 ): readonly string[] => {
   const [first, ...replicas] = serversOf(peers)
   const sentinels = peers.filter(({ role }) => role === 'sentinel')

@@ -1,29 +1,62 @@
-/** The options that do not depend on how a primary is replaced. */
-import type { Options } from '../../../harness/index.ts'
+/** The options of Redis with Sentinel. */
+import type { ClientContext, Options, OptionValues } from '../../../harness/index.ts'
 
+/** The options that do not depend on how a primary is replaced. Redis Cluster has them too. */
 export const serverOptions = {
   reads: {
+    type: 'choice',
     summary: 'server for reads: the primary, or a replica (may be stale)',
-    default: 'primary',
     choices: ['primary', 'replica'],
+    default: 'primary',
   },
   wait: {
+    type: 'integer',
     summary: 'number of replicas that must confirm a write (WAIT)',
-    default: '0',
+    min: 0,
+    max: 4,
+    default: 0,
   },
   appendfsync: {
+    type: 'choice',
     summary: 'when the log of writes is synced: every second, or before each answer',
-    default: 'everysec',
     choices: ['everysec', 'always'],
+    default: 'everysec',
   },
   appendonly: {
+    type: 'choice',
     summary: 'persistence: a log of all writes (AOF), or only snapshots',
-    default: 'yes',
     choices: ['yes', 'no'],
+    default: 'yes',
   },
   transactions: {
+    type: 'choice',
     summary: 'how transactions are executed: MULTI and EXEC, or a Lua script',
-    default: 'multi',
     choices: ['multi', 'lua'],
+    default: 'multi',
   },
 } as const satisfies Options
+
+export type ServerContext = ClientContext<typeof serverOptions>
+
+export const sentinelOptions = {
+  ...serverOptions,
+  'down-after-ms': {
+    type: 'integer',
+    summary:
+      "time without an answer after which Sentinel considers the primary down (Sentinel's default: 30000)",
+    unit: 'ms',
+    min: 100,
+    max: 3_600_000,
+    default: 2000,
+  },
+  'failover-timeout-ms': {
+    type: 'integer',
+    summary: "Sentinel's failover-timeout (its default: 180000)",
+    unit: 'ms',
+    min: 100,
+    max: 3_600_000,
+    default: 6000,
+  },
+} as const satisfies Options
+
+export type SentinelOptions = OptionValues<typeof sentinelOptions>

@@ -57,7 +57,7 @@ describe("Redis' members", () => {
       `sentinel known-sentinel primary 198.18.0.15 26379 ${id('s3')}`,
     ])
     expect(own).toContain('sentinel monitor primary 198.18.0.10 6379 2')
-    expect(confOf('s1', { ...options, downAfterMs: '500' })).toContain(
+    expect(confOf('s1', { ...options, 'down-after-ms': 500 })).toContain(
       'sentinel down-after-milliseconds primary 500',
     )
   })
@@ -143,6 +143,6 @@ describe("Redis' claims", () => {
     for (const wait of ['0', '2'])
       for (const claim of Object.values(system.claims({ ...options, wait })))
         expect(claim.model).toBe('best-effort')
-    expect(system.claims({ ...options, wait: '1' }).set!.says).toContain('WAIT')
+    expect(system.claims({ ...options, wait: 1 }).set!.says).toContain('WAIT')
   })
 })

@@ -2,11 +2,13 @@
  * Watches as keyspace notifications. Each transaction is a script that creates one key, whose name tells the revision and the
  * changes. Redis sends notifications by publish and subscribe: in order on each connection, but it sends none again.
  */
-import type { Client, ClientContext, WatchCall } from '../../../harness/index.ts'
+
+import type { Client, WatchCall } from '../../../harness/index.ts'
 import { parseWhole } from '../../shared/clients.ts'
 import { changesIn, nameOf, onWatchedKeys, Watch } from '../../shared/watches.ts'
 import { open, reply } from './clients.ts'
 import { openPrimary, openReplica } from './connection.ts'
+import type { ServerContext } from './options.ts'
 
 const REVISION = 'revision'
 const WATCHED = 'watch:'
@@ -20,7 +22,7 @@ local revision = redis.call('INCR', KEYS[1])
 redis.call('SET', '${WATCHED}' .. revision .. ':' .. ARGV[1], '', 'PX', ${KEEP_MS})
 return revision`
 
-export const openWatch = async (context: ClientContext): Promise<Client<WatchCall>> => {
+export const openWatch = async (context: ServerContext): Promise<Client<WatchCall>> => {
   const session = await open(context)
   const watches = new Set<Watch>()
   const client = session.client(
@@ -48,7 +50,7 @@ export const openWatch = async (context: ClientContext): Promise<Client<WatchCal
 }
 
 /** Changes that come between reading the revision and subscribing are lost, which Redis allows. */
-const startWatch = async ({ cluster, node, options }: ClientContext): Promise<Watch> => {
+const startWatch = async ({ cluster, node, options }: ServerContext): Promise<Watch> => {
   const redis = await (options.reads === 'replica' ? openReplica : openPrimary)(cluster, node)
   try {
     await redis.config('SET', 'notify-keyspace-events', 'K$')

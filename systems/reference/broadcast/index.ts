@@ -28,9 +28,10 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   sizes: { default: 5, allowed: [3, 4, 5] },
   options: {
     spread: {
+      type: 'choice',
       summary: 'how messages reach all nodes',
-      default: 'eager',
       choices: Object.keys(disseminations),
+      default: 'eager',
     },
   },
   program: (world, options) => new BroadcastNode(world, options),

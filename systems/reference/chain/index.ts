@@ -1,4 +1,5 @@
 /** Chain replication and CRAQ. One node is the master, the others are the chain. */
+
 import type { Cluster } from '../../../harness/index.ts'
 import {
   askStatuses,
@@ -7,7 +8,13 @@ import {
   openRegisterWithLocalReads,
   openSet,
 } from '../shared/client.ts'
-import { defineReferenceSystem, namesWithRole, servers, snapshotOption } from '../shared/system.ts'
+import {
+  defineReferenceSystem,
+  namesWithRole,
+  servers,
+  snapshotOption,
+  toLogOptions,
+} from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { Master } from './master.ts'
 import { Server } from './server.ts'
@@ -37,16 +44,20 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   sizes: { default: 4, allowed: [4, 6] },
   options: {
     reads: {
+      type: 'choice',
       summary: 'who answers reads: the tail (chain replication) or any node (CRAQ)',
-      default: 'any',
       choices: ['tail', 'any'],
+      default: 'any',
     },
-    snapshotAfter: snapshotOption('100'),
+    'snapshot-after': snapshotOption(100),
   },
   members: (nodes) => [{ name: 'm1', role: 'manager', serves: false }, ...servers(nodes - 1)],
   program: (world, options, { role }, peers) => {
     if (role === 'manager') return new Master(world, namesWithRole(peers, 'server'))
-    return new Server(world, { ...options, master: namesWithRole(peers, 'manager')[0]! })
+    return new Server(world, {
+      ...toLogOptions(options),
+      master: namesWithRole(peers, 'manager')[0]!,
+    })
   },
   ready,
   primaries: findLeaders,

@@ -26,7 +26,7 @@ describe('the correct build', () => {
     const faults = ['kill', 'lose-unsynced', 'partition', 'pause']
     for (let seed = 1; seed <= 10; seed++) {
       const { outcome } = await playSeed(
-        target({ snapshotAfter: '10' }, { faults, workload: 'set' }),
+        target({ 'snapshot-after': '10' }, { faults, workload: 'set' }),
         seed,
       )
       expect(outcome, `seed ${seed}`).toBe('valid')

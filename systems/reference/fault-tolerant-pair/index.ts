@@ -1,8 +1,14 @@
 /** Fault-tolerant virtual machines: two hosts and a shared storage. */
+
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openRegisterWithLocalReads, openSet } from '../shared/client.ts'
 import { openLock } from '../shared/lock-client.ts'
-import { defineReferenceSystem, namesWithRole, snapshotOption } from '../shared/system.ts'
+import {
+  defineReferenceSystem,
+  namesWithRole,
+  snapshotOption,
+  toLogOptions,
+} from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { Host } from './host.ts'
 import { SharedStorage } from './shared-storage.ts'
@@ -23,7 +29,7 @@ const ready = async (cluster: Cluster): Promise<void> => {
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'fault-tolerant virtual machines: a backup replays the inputs of the primary',
   sizes: { default: 3, allowed: [3] },
-  options: { snapshotAfter: snapshotOption('5', '20', '100') },
+  options: { 'snapshot-after': snapshotOption(5, 20, 100) },
   members: () => [
     { name: 's1', role: 'shared-storage', serves: false },
     { name: 'n1', role: 'host', serves: true },
@@ -33,7 +39,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     if (role === 'shared-storage') return new SharedStorage(world, options.bug)
     const hosts = namesWithRole(peers, 'host')
     return new Host(world, {
-      ...options,
+      ...toLogOptions(options),
       otherHost: hosts.find((host) => host !== name)!,
       sharedStorage: namesWithRole(peers, 'shared-storage')[0]!,
       first: { pair: 1, role: name === hosts[0] ? 'primary' : 'backup' },

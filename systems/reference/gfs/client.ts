@@ -24,10 +24,10 @@ export class GfsClient implements Client<FileCall> {
   private attempt = 0
 
   constructor(private readonly context: ClientContext) {
-    const { bug = '', variant = '' } = context.options
+    const { bug, variant } = context.options
     this.connections = new Connections(context.cluster)
     this.name = context.cluster.messages!.name()
-    this.isStrict = isStrict({ bug, variant })
+    this.isStrict = isStrict({ bug: String(bug), variant: String(variant) })
   }
 
   async invoke({ f, key, value }: FileCall, signal: AbortSignal): Promise<FileCall['value']> {

@@ -23,10 +23,11 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   sizes: { default: 5, allowed: [4, 5] },
   options: {
     variant: {
+      type: 'choice',
       summary:
         'paper; or strict, with duplicate detection, two-phase writes and all reads through the primary; a bug chooses its own',
-      default: 'paper',
       choices: ['paper', 'strict'],
+      default: 'paper',
       drawn: ['paper', 'strict'],
     },
   },

@@ -1,8 +1,9 @@
 /** State machine replication with Lamport clocks. */
+
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, openRegister, openSet } from '../shared/client.ts'
 import { openLock } from '../shared/lock-client.ts'
-import { defineReferenceSystem, snapshotOption } from '../shared/system.ts'
+import { defineReferenceSystem, snapshotOption, toLogOptions } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { LamportNode } from './node.ts'
 
@@ -27,13 +28,13 @@ const ready = async (cluster: Cluster): Promise<void> => {
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'state machine replication with Lamport clocks',
   sizes: { default: 3, allowed: [2, 3, 5] },
-  options: { snapshotAfter: snapshotOption('3', '20', '1000') },
+  options: { 'snapshot-after': snapshotOption(3, 20, 1000) },
   // Each node has a role of its own: no other can replace it, and its disk must not be lost.
   members: (nodes) =>
     Array.from({ length: nodes }, (_, n) => {
       return { name: `n${n + 1}`, role: `process-${n + 1}`, serves: true }
     }),
-  program: (world, options) => new LamportNode(world, options),
+  program: (world, options) => new LamportNode(world, toLogOptions(options)),
   ready,
   clients: { register: openRegister, set: openSet, lock: openLock },
   claims: () => ({ register: store, set: store, lock }),

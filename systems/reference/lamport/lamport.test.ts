@@ -29,7 +29,7 @@ describe('the correct build', () => {
     const faults = ['kill', 'lose-unsynced', 'restart', 'crash-loop']
     for (let seed = 1; seed <= 10; seed++) {
       const { outcome } = await playSeed(
-        target({ snapshotAfter: '20' }, { faults, workload: 'set' }),
+        target({ 'snapshot-after': '20' }, { faults, workload: 'set' }),
         seed,
       )
       expect(outcome, `seed ${seed}`).toBe('valid')

@@ -35,15 +35,17 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   sizes: { default: 4, allowed: [4, 5] },
   options: {
     replication: {
+      type: 'choice',
       summary: 'synchronous: a write waits for one follower; asynchronous: for none',
-      default: 'synchronous',
       choices: ['synchronous', 'asynchronous'],
+      default: 'synchronous',
     },
     reads: {
+      type: 'choice',
       summary:
         'position: at any replica that has caught up with the session; sticky: always at the same one; any: at the first that answers',
-      default: 'position',
       choices: ['position', 'sticky', 'any'],
+      default: 'position',
       drawn: ['position', 'position', 'sticky', 'any'],
     },
   },

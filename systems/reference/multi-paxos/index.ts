@@ -1,7 +1,13 @@
 /** Multi-Paxos: a replicated log. */
+
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openLeader, openRegister, openSet } from '../shared/client.ts'
-import { defineReferenceSystem, electionOption, snapshotOption } from '../shared/system.ts'
+import {
+  defineReferenceSystem,
+  electionOption,
+  snapshotOption,
+  toElectionOptions,
+} from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { PaxosNode } from './node.ts'
 
@@ -18,14 +24,14 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   // An acceptor that has forgotten its promises is another acceptor (Lamport 2001, section 2.5).
   spareDisks: 0,
   sizes: { default: 5, allowed: [1, 3, 5, 7] },
-  options: { snapshotAfter: snapshotOption('10', '100'), electionMs: electionOption },
-  program: (world, options) => new PaxosNode(world, options),
+  options: { 'snapshot-after': snapshotOption(10, 100), 'election-ms': electionOption },
+  program: (world, options) => new PaxosNode(world, toElectionOptions(options)),
   ready,
   primaries: findLeaders,
   clients: { register: openRegister, set: openSet, leader: openLeader },
-  claims: ({ electionMs }) => {
+  claims: ({ 'election-ms': electionMs }) => {
     // A few elections: two candidates at once may delay each other.
-    const progressMs = 2000 + 10 * Number(electionMs)
+    const progressMs = 2000 + 10 * electionMs
     const store = {
       model: 'linearizable',
       says: '"To guarantee that all servers execute the same sequence of state machine commands, we implement a sequence of separate instances of the Paxos consensus algorithm", and reads are commands, too (Lamport 2001, section 3)',

@@ -2,9 +2,16 @@
  * Primary-backup replication. One node is the view service; of the servers one is the primary, one its backup, and the
  * others are idle.
  */
+
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openRegister, openSet } from '../shared/client.ts'
-import { defineReferenceSystem, namesWithRole, servers, snapshotOption } from '../shared/system.ts'
+import {
+  defineReferenceSystem,
+  namesWithRole,
+  servers,
+  snapshotOption,
+  toLogOptions,
+} from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { Server } from './server.ts'
 import { ViewService } from './view-service.ts'
@@ -27,12 +34,15 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   // The primary may be the only server that has everything.
   spareDisks: 0,
   sizes: { default: 4, allowed: [4, 6] },
-  options: { snapshotAfter: snapshotOption('100') },
+  options: { 'snapshot-after': snapshotOption(100) },
   members: (nodes) => [{ name: 'v1', role: 'view-service', serves: false }, ...servers(nodes - 1)],
   program: (world, options, { role }, peers) => {
     if (role === 'view-service')
       return new ViewService(world, namesWithRole(peers, 'server'), options.bug)
-    return new Server(world, { ...options, viewService: namesWithRole(peers, 'view-service')[0]! })
+    return new Server(world, {
+      ...toLogOptions(options),
+      viewService: namesWithRole(peers, 'view-service')[0]!,
+    })
   },
   ready,
   primaries: findLeaders,

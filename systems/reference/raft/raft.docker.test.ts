@@ -12,7 +12,7 @@ const read: RegisterCall = { f: 'read', key: 1, value: null }
 describe('raft on three nodes', () => {
   let cluster: RunningCluster
   let client: Client<RegisterCall>
-  const options = { bug: 'none', snapshotAfter: '10', electionMs: '500' }
+  const options = { bug: 'none', 'snapshot-after': 10, 'election-ms': 500 }
   const opened = (node: ClusterNode): Promise<Client<RegisterCall>> =>
     system.clients.register!({ cluster, node, options })
 

@@ -13,14 +13,12 @@ import {
 import { servers as serversNamed } from '../../shared/nodes.ts'
 
 type WithBug<Bug extends string, O extends Options> = O & {
-  readonly bug: Option & { readonly choices: readonly ('none' | Bug)[] }
-}
-
-/** The values of options: an option without choices is a number. */
-type Values<O extends Options> = {
-  readonly [Name in keyof O]: O[Name] extends { readonly choices: readonly (infer Choice)[] }
-    ? Choice
-    : number
+  readonly bug: {
+    readonly type: 'choice'
+    readonly summary: string
+    readonly choices: readonly ('none' | Bug)[]
+    readonly default: 'none'
+  }
 }
 
 /** The options of a node that replaces old log entries by a snapshot. */
@@ -35,6 +33,19 @@ export interface ElectionOptions<Bug> extends LogOptions<Bug> {
   readonly electionMs: number
 }
 
+/** Adds the field of `LogOptions` to the options of a system. */
+export const toLogOptions = <O extends { readonly 'snapshot-after': number }>(options: O) => ({
+  ...options,
+  snapshotAfter: options['snapshot-after'],
+})
+
+/** Adds the fields of `ElectionOptions` to the options of a system. */
+export const toElectionOptions = <
+  O extends Readonly<Record<'snapshot-after' | 'election-ms', number>>,
+>(
+  options: O,
+) => ({ ...toLogOptions(options), electionMs: options['election-ms'] })
+
 interface Declaration<Bug extends string, O extends Options>
   extends Omit<
     System<WithBug<Bug, O>>,
@@ -44,7 +55,7 @@ interface Declaration<Bug extends string, O extends Options>
   readonly members?: System['members']
   program(
     world: World,
-    options: Values<WithBug<Bug, O>>,
+    options: OptionValues<WithBug<Bug, O>>,
     node: Peer,
     peers: readonly Peer[],
   ): Program
@@ -60,19 +71,13 @@ export const defineReferenceSystem = <Bug extends string, const O extends Option
   bugs: Readonly<Record<Bug, string>>,
   { summary, options, program, ...system }: Declaration<Bug, O>,
 ): System => {
-  const bug = {
+  const bug: Option = {
+    type: 'choice',
     summary: 'seeded bug to build in: docs/reference-systems.md',
-    default: 'none',
     choices: ['none', ...Object.keys(bugs)],
+    default: 'none',
   }
   const all: Options = { bug, ...options }
-  const valuesOf = (texts: OptionValues) =>
-    Object.fromEntries(
-      Object.entries(texts).map(([name, text]) => [
-        name,
-        all[name]?.choices === undefined ? Number(text) : text,
-      ]),
-    ) as Values<WithBug<Bug, O>>
   return defineSystem({
     summary: `${summary}; optional seeded bugs`,
     image: { packages: ['nodejs'] },
@@ -81,10 +86,8 @@ export const defineReferenceSystem = <Bug extends string, const O extends Option
     members: servers,
     ...system,
     options: all,
-    program: (node: Peer, peers: readonly Peer[], texts: OptionValues) => {
-      const values = valuesOf(texts)
-      return (world: World) => program(world, values, node, peers)
-    },
+    program: (node: Peer, peers: readonly Peer[], values: OptionValues) => (world: World) =>
+      program(world, values as OptionValues<WithBug<Bug, O>>, node, peers),
   } as System)
 }
 
@@ -95,17 +98,25 @@ export const namesWithRole = (peers: readonly Peer[], role: string): readonly st
   peers.filter((peer) => peer.role === role).map(({ name }) => name)
 
 /** Log entries after which a snapshot replaces them. Hunts draw one of the values; the last is the default. */
-export const snapshotOption = (...values: readonly string[]): Option => ({
-  summary: 'log entries after which a snapshot replaces them',
-  default: values.at(-1)!,
-  ...(values.length > 1 && { drawn: values }),
-})
+export const snapshotOption = (...values: readonly number[]) =>
+  ({
+    type: 'integer',
+    summary: 'log entries after which a snapshot replaces them',
+    min: 1,
+    max: 1_000_000_000,
+    default: values.at(-1)!,
+    ...(values.length > 1 && { drawn: values }),
+  }) as const satisfies Option
 
-export const electionOption: Option = {
-  summary: 'shortest election timeout, ms; the longest is twice as long',
-  default: '150',
-  drawn: ['50', '150'],
-}
+export const electionOption = {
+  type: 'integer',
+  summary: 'shortest election timeout; the longest is twice as long',
+  unit: 'ms',
+  min: 10,
+  max: 60_000,
+  default: 150,
+  drawn: [50, 150],
+} as const satisfies Option
 
 /** The nodes `<prefix>1`, `<prefix>2`, … with a role, which are no client's home. */
 export const backEnds = (prefix: string, role: string, count: number) =>

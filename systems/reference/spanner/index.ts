@@ -1,7 +1,8 @@
 /** A Spanner-style database: groups on several servers, and transactions over them. */
+
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders } from '../shared/client.ts'
-import { defineReferenceSystem, snapshotOption } from '../shared/system.ts'
+import { defineReferenceSystem, snapshotOption, toLogOptions } from '../shared/system.ts'
 import { transactionClients } from '../shared/transactions/clients.ts'
 import { bugs } from './bugs.ts'
 import { SpannerNode } from './node.ts'
@@ -30,14 +31,19 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'Spanner-style database: TrueTime, leases, two-phase commit',
   sizes: { default: 3, allowed: [3, 5] },
   options: {
-    uncertaintyMs: {
-      summary: 'largest uncertainty of the time with which a server takes part, ms',
-      default: '300',
+    'uncertainty-ms': {
+      type: 'integer',
+      summary: 'largest uncertainty of the time with which a server takes part',
+      unit: 'ms',
+      min: 1,
+      max: 60_000,
+      default: 300,
     },
-    snapshotAfter: snapshotOption('4', '20', '200'),
+    'snapshot-after': snapshotOption(4, 20, 200),
   },
   spareDisks: 0,
-  program: (world, options) => new SpannerNode(world, options),
+  program: (world, options) =>
+    new SpannerNode(world, { ...toLogOptions(options), uncertaintyMs: options['uncertainty-ms'] }),
   ready,
   primaries: findLeaders,
   clients,

@@ -1,7 +1,8 @@
 /** Transactions over shards, with three kinds of concurrency control. */
+
 import type { Claim, Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders } from '../shared/client.ts'
-import { defineReferenceSystem, snapshotOption } from '../shared/system.ts'
+import { defineReferenceSystem, snapshotOption, toElectionOptions } from '../shared/system.ts'
 import { transactionClients } from '../shared/transactions/clients.ts'
 import { bugs } from './bugs.ts'
 import { StoreNode } from './node.ts'
@@ -41,32 +42,38 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   spareDisks: 0,
   options: {
     control: {
+      type: 'choice',
       summary: 'concurrency control; a seeded bug that needs another kind overrides this',
-      default: 'two-phase-locking',
       choices: controls,
+      default: 'two-phase-locking',
       drawn: controls,
     },
     replication: {
+      type: 'choice',
       summary: 'each shard on one node, or in a Raft group of all nodes',
-      default: 'none',
       choices: replications,
+      default: 'none',
       drawn: replications,
     },
-    snapshotAfter: snapshotOption('10', '100'),
-    electionMs: {
-      summary: 'with Raft: shortest election timeout, ms; the longest is twice as long',
-      default: '150',
+    'snapshot-after': snapshotOption(10, 100),
+    'election-ms': {
+      type: 'integer',
+      summary: 'with Raft: shortest election timeout; the longest is twice as long',
+      unit: 'ms',
+      min: 10,
+      max: 60_000,
+      default: 150,
     },
   },
-  program: (world, options) => new StoreNode(world, options),
+  program: (world, options) => new StoreNode(world, toElectionOptions(options)),
   ready,
   primaries: findLeaders,
   clients: transactionClients(({ options }) =>
     options.bug === 'TX12' ? 'run-again' : 'ask-again',
   ),
-  claims: ({ bug, control, replication, electionMs }) => {
+  claims: ({ bug, control, replication, 'election-ms': electionMs }) => {
     // A client may wait for its timeout, a participant for the end of its doubt, a group for its election.
-    const progressMs = 4000 + (replication === 'raft' ? 10 * Number(electionMs) : 0)
+    const progressMs = 4000 + (replication === 'raft' ? 10 * electionMs : 0)
     const claim = { ...guarantees[controlOf({ bug, control })], progressMs }
     const single = { ...claim, model: 'linearizable' } as const
     return {

@@ -3,19 +3,19 @@
  * conflicts with one from another node. Each client uses only its own node. `nodes.ts` has the settings that differ from the
  * defaults. Tests check the isolation between nodes, and whether commits are lost.
  */
+
 import { type Claim, type Cluster, defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
-import { claimsOf, clientsOf, lists } from '../clients.ts'
+import { claimsOf, clientsOf } from '../clients.ts'
 import type { Statement } from '../connection.ts'
 import { READY_LIMIT_MS } from '../health.ts'
 import { Connection } from '../mariadb/connection.ts'
 import { dialect } from '../mariadb/dialect.ts'
 import { ask, wallTime } from '../mariadb/health.ts'
-import { flush } from '../mariadb/index.ts'
-import { isolation, snapshotIsolation } from '../mariadb/isolation.ts'
 import { galeraVersion, image } from '../mariadb/nodes.ts'
 import { membership } from './membership.ts'
 import { spec } from './nodes.ts'
+import { galeraOptions } from './options.ts'
 
 const picture: Statement = {
   name: 'picture',
@@ -54,18 +54,7 @@ export default defineSystem({
   image,
   version: galeraVersion,
   sizes: { default: 3, allowed: [3, 5] },
-  options: {
-    isolation,
-    snapshotIsolation,
-    syncWait: {
-      summary:
-        'statements that wait until the node has applied earlier commits (wsrep_sync_wait): 0 none, 1 reads, 15 all',
-      default: '0',
-      choices: ['0', '1', '7', '15'],
-    },
-    flush,
-    lists,
-  },
+  options: galeraOptions,
   members: servers('g'),
   spec,
   ready,

@@ -4,7 +4,8 @@
  * until its server runs. A node joins if another server runs. If none runs and all nodes have answered, the one with the newest
  * data starts the cluster.
  */
-import type { NodeSpec, OptionValues, Peer } from '../../../harness/index.ts'
+
+import type { NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
 import {
   DATABASE,
@@ -15,13 +16,14 @@ import {
   USER,
 } from '../mariadb/nodes.ts'
 import { joinersTable } from './membership.ts'
+import type { GaleraOptions } from './options.ts'
 
 const START = '/etc/schism/start.sh'
 const TABLES = '/etc/schism/tables.sql'
 /** The port on which a node tells its last transaction. */
 const AGREEMENT_PORT = 4570
 
-export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues): NodeSpec => ({
+export const spec = (node: Peer, peers: readonly Peer[], options: GaleraOptions): NodeSpec => ({
   argv: [
     'bash',
     START,
@@ -40,7 +42,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues):
     `--wsrep-node-address=${node.address}`,
     `--wsrep-node-name=${node.name}`,
     '--wsrep-sst-method=rsync',
-    `--wsrep-sync-wait=${options.syncWait}`,
+    `--wsrep-sync-wait=${options['sync-wait']}`,
   ],
   files: { [START]: start, [TABLES]: `${firstStatements}${joinersTable};\n` },
   dataFolder: DATA_FOLDER,

@@ -2,13 +2,15 @@
  * MariaDB 10.11 from Debian: one server, or one with replicas that follow its binary log. `nodes.ts` has the settings that
  * differ from the defaults. Tests check its isolation levels, and what clients read from replicas.
  */
+
 import { type Claim, defineSystem } from '../../../harness/index.ts'
 import { claimsOf, clientsOf, lists } from '../clients.ts'
 import { Connection } from './connection.ts'
 import { dialect } from './dialect.ts'
 import { primaries, ready, wallTime } from './health.ts'
-import { isolation, snapshotIsolation, transactionClaim } from './isolation.ts'
+import { transactionClaim } from './isolation.ts'
 import { image, members, spec, version, versions } from './nodes.ts'
+import { serverOptions } from './options.ts'
 
 /** Clients write to the first server. Transactions that only read may go to a replica, if possible on the own node. */
 const clients = clientsOf(
@@ -53,13 +55,6 @@ const replicas: Claim = {
   says: 'replication is asynchronous: a replica shows what it has applied so far',
 }
 
-export const flush = {
-  summary:
-    'innodb_flush_log_at_trx_commit: acknowledged commits are 1 on disk, 2 written but not flushed, 0 in memory',
-  default: '1',
-  choices: ['1', '2', '0'],
-} as const
-
 export default defineSystem({
   summary: 'MariaDB 10.11, one server at any isolation level, or with asynchronous replicas',
   image,
@@ -68,13 +63,12 @@ export default defineSystem({
   upgrades: { steps: ['10.5', '10.11', '11.8'] },
   sizes: { default: 1, allowed: [1, 2, 3] },
   options: {
-    isolation,
-    snapshotIsolation,
-    flush,
+    ...serverOptions,
     reads: {
+      type: 'choice',
       summary: 'server for read-only transactions: the primary, or a replica (may be stale)',
-      default: 'primary',
       choices: ['primary', 'replica'],
+      default: 'primary',
     },
     lists,
   },
@@ -86,7 +80,7 @@ export default defineSystem({
   wallTime,
   clients,
   claims(options) {
-    const single = options.reads === 'replica' ? replicas : durability[options.flush ?? '1']!
+    const single = options.reads === 'replica' ? replicas : durability[options.flush]!
     return claimsOf({ register: single, set: single, transactions: transactionClaim(options) })
   },
 })

@@ -1,18 +1,7 @@
 /** MariaDB's isolation levels, and what the manual claims for each. */
-import type { Claim, Option, OptionValues } from '../../../harness/index.ts'
 
-export const isolation: Option = {
-  summary: 'the isolation level of every transaction',
-  default: 'repeatable-read',
-  choices: ['read-uncommitted', 'read-committed', 'repeatable-read', 'serializable'],
-}
-
-export const snapshotIsolation: Option = {
-  summary:
-    'whether writing a row that has changed since the snapshot fails (innodb_snapshot_isolation); stock: as in that version',
-  default: 'off',
-  choices: ['off', 'on', 'stock'],
-}
+import type { Claim } from '../../../harness/index.ts'
+import type { ServerOptions } from './options.ts'
 
 const levels: Readonly<Record<string, Claim>> = {
   'read-uncommitted': {
@@ -44,9 +33,9 @@ const snapshots: Claim = {
     'does not show is rolled back (error 1020)',
 }
 
-export const transactionClaim = (options: OptionValues): Claim => {
-  const level = options.isolation ?? isolation.default
-  return level === 'repeatable-read' && options.snapshotIsolation === 'on'
+export const transactionClaim = (options: ServerOptions): Claim => {
+  const level = options.isolation
+  return level === 'repeatable-read' && options['snapshot-isolation'] === 'on'
     ? snapshots
     : levels[level]!
 }

@@ -3,9 +3,11 @@
  * that neither a kill nor a power failure leaves incomplete data. All nodes except the first are read-only replicas that follow
  * its binary log by global transaction ids.
  */
-import type { Image, Member, NodeSpec, OptionValues, Peer } from '../../../harness/index.ts'
+
+import type { Image, Member, NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER, numberOf, servers } from '../../shared/nodes.ts'
 import { tables } from '../dialect.ts'
+import type { ServerOptions } from './options.ts'
 
 export const version = '10.11'
 export const galeraVersion = '26.4.23'
@@ -32,7 +34,7 @@ const FOLLOW = '/etc/schism/follow.sql'
 export const members = (nodes: number): readonly Member[] =>
   servers('m')(nodes).map((member, at) => (at === 0 ? member : { ...member, role: 'replica' }))
 
-export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues): NodeSpec => {
+export const spec = (node: Peer, peers: readonly Peer[], options: ServerOptions): NodeSpec => {
   const [primary] = peers
   const isReplica = node.name !== primary!.name
   return {
@@ -55,19 +57,19 @@ export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues):
 /** The settings of all servers, also with Galera. */
 export const settings = ({
   isolation,
-  snapshotIsolation,
+  'snapshot-isolation': snapshotIsolation,
   flush,
-}: OptionValues): readonly string[] => [
+}: ServerOptions): readonly string[] => [
   `--datadir=${OWN_FOLDER}`,
   '--bind-address=0.0.0.0',
   '--skip-name-resolve',
   // The default, 2, logs every client that closes its connection.
   '--log-warnings=1',
   '--max-connections=300',
-  `--transaction-isolation=${isolation!.toUpperCase()}`,
+  `--transaction-isolation=${isolation.toUpperCase()}`,
   ...(snapshotIsolation === 'stock'
     ? []
-    : [`--innodb-snapshot-isolation=${snapshotIsolation!.toUpperCase()}`]),
+    : [`--innodb-snapshot-isolation=${snapshotIsolation.toUpperCase()}`]),
   `--innodb-flush-log-at-trx-commit=${flush}`,
   // The default is 50 s, and a waiting transaction does not notice that its client has gone.
   '--innodb-lock-wait-timeout=2',

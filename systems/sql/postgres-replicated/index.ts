@@ -2,17 +2,18 @@
  * PostgreSQL with streaming replication; by default 15, with Patroni 3.0. Patroni promotes a standby when the primary fails. Tests check whether
  * commits survive a fail-over, and what clients read from standbys.
  */
+
 import { type Claim, type Cluster, defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
-import { claimsOf, lists } from '../clients.ts'
+import { claimsOf } from '../clients.ts'
 import type { Statement } from '../connection.ts'
 import { READY_LIMIT_MS } from '../health.ts'
 import { openCommands } from '../postgres/commands.ts'
-import { writes } from '../postgres/dialect.ts'
 import { ask, primaries, wallTime } from '../postgres/health.ts'
-import { isolation, transactionClaim } from '../postgres/isolation.ts'
+import { transactionClaim } from '../postgres/isolation.ts'
 import { image } from '../postgres/nodes.ts'
 import { pointVersions, REPLICATION, spec, version, versions } from './nodes.ts'
+import { patroniOptions } from './options.ts'
 import { clients } from './sessions.ts'
 
 const picture: Statement = {
@@ -64,44 +65,7 @@ export default defineSystem({
   versions,
   upgrades: { steps: Object.keys(pointVersions) },
   sizes: { default: 3, allowed: [3, 5] },
-  options: {
-    replication: {
-      summary: 'whether a commit waits for a standby (synchronous_mode, synchronous_mode_strict)',
-      default: 'asynchronous',
-      choices: ['asynchronous', 'synchronous'],
-    },
-    waits: {
-      summary:
-        'with synchronous replication: all commits wait, or not those of the clients of every other node',
-      default: 'all',
-      choices: ['all', 'some'],
-    },
-    reads: {
-      summary:
-        "server for read-only transactions: the primary, a standby (may be stale), or the client's own node",
-      default: 'primary',
-      choices: ['primary', 'standby', 'own'],
-    },
-    cancelAfterMs: {
-      summary:
-        'query timeout of the clients, ms; also cancels a commit that waits for a standby; 0: none',
-      default: '0',
-    },
-    warnings: {
-      summary:
-        'a commit with the warning "might not have been replicated" is info (heeded) or ok (ignored)',
-      default: 'heeded',
-      choices: ['heeded', 'ignored'],
-    },
-    leaseS: {
-      summary:
-        "lease of the primary, s (Patroni's ttl; its default is 30, and from 3.2 on it is at least 20)",
-      default: '10',
-    },
-    isolation,
-    writes,
-    lists,
-  },
+  options: patroniOptions,
   members: servers('p'),
   spec,
   ready,
@@ -110,7 +74,7 @@ export default defineSystem({
   primaries,
   wallTime,
   clients: { ...clients, commands: openCommands },
-  claims({ replication, waits, reads = 'primary', isolation }) {
+  claims({ replication, waits, reads, isolation }) {
     const kept = replication === 'synchronous' && waits !== 'some' ? synchronous : asynchronous
     const seen = reads === 'primary' ? kept : elsewhere
     const transactions = seen === synchronous ? transactionClaim(isolation) : seen

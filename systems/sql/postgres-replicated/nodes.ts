@@ -2,11 +2,13 @@
  * How a node starts: a PostgreSQL server that Patroni controls, and a member of etcd, in which the Patroni processes agree on the
  * primary. At the first start Patroni creates the data on the first node and copies it to the others.
  */
-import type { Image, NodeSpec, OptionValues, Peer } from '../../../harness/index.ts'
+
+import type { Image, NodeSpec, Peer } from '../../../harness/index.ts'
 import { CLIENT_PORT as ETCD_PORT, memberArguments } from '../../shared/etcd-member.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
 import { tables } from '../dialect.ts'
 import { DEADLOCK_TIMEOUT, SERVER_PORT } from '../postgres/nodes.ts'
+import type { PatroniOptions } from './options.ts'
 
 const START = '/etc/schism/start.sh'
 const PATRONI = '/etc/schism/patroni.json'
@@ -35,7 +37,7 @@ export const versions: Readonly<Record<string, Image>> = {
 
 export const REPLICATION = 'schism.replication'
 
-export const spec = (node: Peer, peers: readonly Peer[], options: OptionValues): NodeSpec => ({
+export const spec = (node: Peer, peers: readonly Peer[], options: PatroniOptions): NodeSpec => ({
   argv: ['sh', START, ...memberArguments(node, peers, `${DATA_FOLDER}/etcd`)],
   files: {
     [START]: start,
@@ -72,9 +74,9 @@ const patience = (lease: number) => ({
   retry_timeout: Math.max(1, Math.floor((lease - 1) / 2)),
 })
 
-const bootstrap = (options: OptionValues): object => ({
+const bootstrap = (options: PatroniOptions): object => ({
   dcs: {
-    ...patience(Number(options.leaseS)),
+    ...patience(options['lease-s']),
     maximum_lag_on_failover: 1048576,
     // Strict: without standbys the primary waits instead of continuing alone.
     synchronous_mode: options.replication === 'synchronous',
@@ -93,7 +95,7 @@ const bootstrap = (options: OptionValues): object => ({
 })
 
 /** Patroni's configuration. It expects YAML, which includes JSON. */
-const patroni = (node: Peer, peers: readonly Peer[], options: OptionValues): object => ({
+const patroni = (node: Peer, peers: readonly Peer[], options: PatroniOptions): object => ({
   scope: 'schism',
   name: node.name,
   restapi: { listen: `0.0.0.0:${REST}`, connect_address: `${node.address}:${REST}` },

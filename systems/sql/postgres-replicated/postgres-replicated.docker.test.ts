@@ -17,7 +17,7 @@ describe('a primary of PostgreSQL that is cut off from its standbys', () => {
     system,
     nodes: 3,
     // The primary is cut off for longer on a busy machine than a short lease lasts.
-    options: { replication: 'synchronous', cancelAfterMs: '200', leaseS: '30' },
+    options: { replication: 'synchronous', 'cancel-after-ms': 200, 'lease-s': 30 },
   })
   const open = async (name: string, options: OptionValues = {}): Promise<Client<SetCall>> => {
     const { cluster } = shared

@@ -2,45 +2,50 @@
  * How clients find their servers. Like a connection string with several hosts and `target_session_attrs=read-write`, a client
  * looks for a server that accepts writes, beginning with its own node. Transactions that only read may go to a standby.
  */
+
 import type { ClusterNode } from '../../../harness/index.ts'
 import { clientsOf } from '../clients.ts'
 import { Connection, type Habits } from '../postgres/connection.ts'
 import { dialect, dialectOf } from '../postgres/dialect.ts'
 import { levelOf } from '../postgres/isolation.ts'
+import type { patroniOptions } from './options.ts'
 
 /** Short, so that a client soon tries the next server when one is paused. */
 const CONNECT_LIMIT_MS = 1000
 
-export const clients = clientsOf(dialectOf, async ({ cluster, node, options }) => {
-  const own = cluster.nodes.findIndex(({ name }) => name === node.name)
-  const nodes = [...cluster.nodes.slice(own), ...cluster.nodes.slice(0, own)]
-  const isolation = levelOf(options)
-  const habits: Habits = {
-    limitMs: CONNECT_LIMIT_MS,
-    isolation,
-    cancelAfterMs: Number(options.cancelAfterMs),
-    ...(options.warnings === 'ignored' ? { warnings: 'ignored' } : {}),
-    ...(options.waits === 'some' && own % 2 === 1 ? { commit: 'local' } : {}),
-  }
-  const writes = await openOne(nodes, 'primary', habits)
-  if ((options.reads ?? 'primary') === 'primary') return { writes, reads: writes }
-  try {
-    // A standby refuses serializable transactions.
-    const weaker = {
-      ...habits,
-      isolation: isolation === 'serializable' ? 'repeatable read' : isolation,
+export const clients = clientsOf<typeof patroniOptions>(
+  dialectOf,
+  async ({ cluster, node, options }) => {
+    const own = cluster.nodes.findIndex(({ name }) => name === node.name)
+    const nodes = [...cluster.nodes.slice(own), ...cluster.nodes.slice(0, own)]
+    const isolation = levelOf(options)
+    const habits: Habits = {
+      limitMs: CONNECT_LIMIT_MS,
+      isolation,
+      cancelAfterMs: options['cancel-after-ms'],
+      ...(options.warnings === 'ignored' ? { warnings: 'ignored' } : {}),
+      ...(options.waits === 'some' && own % 2 === 1 ? { commit: 'local' } : {}),
     }
-    // Only the own node: another one would make the results depend on which servers were slow when the client connected.
-    const reads =
-      options.reads === 'own'
-        ? await Connection.open(node, weaker)
-        : await openOne(nodes, 'standby', weaker)
-    return { writes, reads }
-  } catch (error) {
-    writes.close()
-    throw error
-  }
-})
+    const writes = await openOne(nodes, 'primary', habits)
+    if (options.reads === 'primary') return { writes, reads: writes }
+    try {
+      // A standby refuses serializable transactions.
+      const weaker = {
+        ...habits,
+        isolation: isolation === 'serializable' ? 'repeatable read' : isolation,
+      }
+      // Only the own node: another one would make the results depend on which servers were slow when the client connected.
+      const reads =
+        options.reads === 'own'
+          ? await Connection.open(node, weaker)
+          : await openOne(nodes, 'standby', weaker)
+      return { writes, reads }
+    } catch (error) {
+      writes.close()
+      throw error
+    }
+  },
+)
 
 /** Connects to the first server with the wanted role. */
 const openOne = async (

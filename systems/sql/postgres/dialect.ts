@@ -27,11 +27,12 @@ const merging: Dialect = {
     WHEN MATCHED THEN UPDATE SET ${column} = $1`,
 }
 
-export const writes: Option = {
+export const writes = {
+  type: 'choice',
   summary: 'statements that change rows: UPDATE and INSERT … ON CONFLICT, or MERGE (PostgreSQL 15)',
-  default: 'update',
   choices: ['update', 'merge'],
-}
+  default: 'update',
+} as const satisfies Option
 
 export const dialectOf = (options: OptionValues): Dialect =>
   options.writes === 'merge' ? merging : dialect

@@ -39,9 +39,10 @@ export default defineSystem({
   sizes: { default: 1, allowed: [1] },
   options: {
     fsync: {
+      type: 'choice',
       summary: 'whether commits are flushed to disk before they are acknowledged',
-      default: 'on',
       choices: ['on', 'off'],
+      default: 'on',
     },
     isolation,
     writes,

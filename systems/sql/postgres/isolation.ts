@@ -1,11 +1,12 @@
 /** PostgreSQL's isolation levels, and what the manual claims for each. */
 import type { Claim, Option, OptionValues } from '../../../harness/index.ts'
 
-export const isolation: Option = {
+export const isolation = {
+  type: 'choice',
   summary: 'the isolation level of every transaction',
-  default: 'read-committed',
   choices: ['read-committed', 'repeatable-read', 'serializable'],
-}
+  default: 'read-committed',
+} as const satisfies Option
 
 const levels: Readonly<Record<string, Claim>> = {
   'read-committed': {
@@ -28,6 +29,6 @@ const levels: Readonly<Record<string, Claim>> = {
 
 /** The chosen level, in PostgreSQL's words. */
 export const levelOf = ({ isolation: level = isolation.default }: OptionValues): string =>
-  level.replace('-', ' ')
+  String(level).replace('-', ' ')
 
-export const transactionClaim = (level = isolation.default): Claim => levels[level]!
+export const transactionClaim = (level: string): Claim => levels[level]!

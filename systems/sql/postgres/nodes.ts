@@ -3,7 +3,7 @@
  * disk and renames it, so that neither a kill nor a power failure leaves incomplete data. Later starts recover. They ignore a
  * `postmaster.pid` that a kill has left, because it contains process 1, which is the new server.
  */
-import type { Image, NodeSpec, OptionValues, Peer } from '../../../harness/index.ts'
+import type { Image, NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
 import { tables } from '../dialect.ts'
 
@@ -52,7 +52,11 @@ const OWN_FOLDER = `${DATA_FOLDER}/postgres`
 const START = '/etc/schism/start.sh'
 const TABLES = '/etc/schism/tables.sql'
 
-export const spec = (_node: Peer, _peers: readonly Peer[], { fsync }: OptionValues): NodeSpec => ({
+export const spec = (
+  _node: Peer,
+  _peers: readonly Peer[],
+  { fsync }: { readonly fsync: string },
+): NodeSpec => ({
   argv: [
     'sh',
     START,
@@ -63,7 +67,7 @@ export const spec = (_node: Peer, _peers: readonly Peer[], { fsync }: OptionValu
       unix_socket_directories: '',
       max_connections: '300',
       deadlock_timeout: DEADLOCK_TIMEOUT,
-      fsync: fsync!,
+      fsync,
       // More than the default, so that plans can use logical replication; only a restart would change it.
       wal_level: 'logical',
       // The defaults, written out because they determine what a crash may lose.

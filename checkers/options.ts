@@ -1,0 +1,208 @@
+/**
+ * How options are declared and parsed. Systems, workloads, checkers and templates all use these declarations.
+ * They are plain data and live here, because `checkers/` imports nothing.
+ */
+
+interface Described<Value> {
+  /** One line for help texts. It leaves out the range and the unit, which are shown beside it. */
+  readonly summary: string
+  readonly default?: Value
+  /** For an option without a default: what applies if the user sets nothing, in words. */
+  readonly usually?: string
+  /** The values that a hunt chooses from if the user sets none. */
+  readonly drawn?: readonly Value[]
+}
+
+/** Both bounds are allowed values. */
+interface Bounded extends Described<number> {
+  readonly min: number
+  readonly max: number
+}
+
+export interface ChoiceOption extends Described<string> {
+  readonly type: 'choice'
+  readonly choices: readonly string[]
+}
+
+/** The user writes the number without its unit. A count has no unit. */
+export interface NumberOption extends Bounded {
+  readonly type: 'integer' | 'number'
+  readonly unit?: string
+}
+
+/** The user writes `500ms`, `90s`, `5 minutes` or a number of seconds. The value, bounds and default are in `unit`. */
+export interface DurationOption extends Bounded {
+  readonly type: 'duration'
+  readonly unit: 'ms' | 's'
+}
+
+/** The user writes `512MB`, `2GB` or a number of bytes; 1KB is 1024 bytes. The value, bounds and default are bytes. */
+export interface SizeOption extends Bounded {
+  readonly type: 'size'
+}
+
+/** Any text that is not empty. */
+export interface TextOption extends Described<string> {
+  readonly type: 'text'
+}
+
+/** The user writes `yes` or `no`; `true`, `on`, `1` and their opposites work too. */
+export interface FlagOption extends Described<boolean> {
+  readonly type: 'flag'
+}
+
+export type OptionDeclaration =
+  | ChoiceOption
+  | NumberOption
+  | DurationOption
+  | SizeOption
+  | TextOption
+  | FlagOption
+
+/** Declarations by the name of the option, which is in kebab-case. */
+export type OptionDeclarations = Readonly<Record<string, OptionDeclaration>>
+
+/** What a declaration parses to: one of its choices, a text, a boolean or a number. */
+export type OptionValue<D extends OptionDeclaration = OptionDeclaration> = D extends ChoiceOption
+  ? D['choices'][number]
+  : D extends TextOption
+    ? string
+    : D extends FlagOption
+      ? boolean
+      : number
+
+/** The value of each declared option. It is undefined if the option has no default and the user did not set it. */
+export type DeclaredValues<O extends OptionDeclarations = OptionDeclarations> = {
+  readonly [Name in keyof O]: O[Name] extends { readonly default: unknown }
+    ? OptionValue<O[Name]>
+    : OptionValue<O[Name]> | undefined
+}
+
+/**
+ * Parses the text that a user wrote for an option. Never throws.
+ * @returns the value, or a problem such as `expected an integer from 1 to 5`. The caller adds the place and the text.
+ * @example
+ * parseOption({ type: 'duration', summary: 'timeout', unit: 'ms', min: 10, max: 60_000 }, '2s') // { value: 2000 }
+ */
+export const parseOption = <D extends OptionDeclaration>(
+  declaration: D,
+  text: string,
+): { readonly value: OptionValue<D> } | { readonly problem: string } => {
+  const value = parseText(declaration, text)
+  return isAllowed(declaration, value)
+    ? { value }
+    : { problem: `expected ${describeExpected(declaration)}` }
+}
+
+/** Whether a value has the declared type and lies within the declared range or choices. */
+export const isAllowed = <D extends OptionDeclaration>(
+  declaration: D,
+  value: unknown,
+): value is OptionValue<D> => {
+  switch (declaration.type) {
+    case 'choice':
+      return typeof value === 'string' && declaration.choices.includes(value)
+    case 'text':
+      return typeof value === 'string' && value !== ''
+    case 'flag':
+      return typeof value === 'boolean'
+    case 'integer':
+    case 'size':
+      return Number.isSafeInteger(value) && isWithin(declaration, value)
+    default:
+      return isWithin(declaration, value)
+  }
+}
+
+/** Says what the user may write, such as `an integer from 0 to 60000 (ms)` or `leader or any`. */
+export const describeExpected = (declaration: OptionDeclaration): string => {
+  if (declaration.type === 'choice') return declaration.choices.join(' or ')
+  if (declaration.type === 'text') return 'a text that is not empty'
+  if (declaration.type === 'flag') return 'yes or no'
+  const min = formatOption(declaration, declaration.min)
+  const max = formatOption(declaration, declaration.max)
+  const range = `from ${min} to ${max}`
+  if (declaration.type === 'duration') return `a duration ${range}, such as 30s or 5m`
+  if (declaration.type === 'size') return `a size ${range}, such as 512MB or 2GB`
+  const unit = declaration.unit === undefined ? '' : ` (${declaration.unit})`
+  return `${declaration.type === 'integer' ? 'an integer' : 'a number'} ${range}${unit}`
+}
+
+/** Writes a value as a text that `parseOption` parses to the same value. */
+export const formatOption = (declaration: OptionDeclaration, value: OptionValue): string => {
+  if (typeof value === 'boolean') return value ? 'yes' : 'no'
+  if (typeof value === 'string') return value
+  if (declaration.type === 'size') return formatQuantity(value, sizeUnits)
+  if (declaration.type !== 'duration') return String(value)
+  return formatQuantity(scale(value, declaration.unit === 's' ? 1000 : 1), durationUnits)
+}
+
+/** The default as help texts show it; undefined if the declaration says nothing about it. */
+export const describeDefault = (declaration: OptionDeclaration): string | undefined =>
+  declaration.default === undefined
+    ? declaration.usually
+    : formatOption(declaration, declaration.default)
+
+interface Unit {
+  readonly symbol: string
+  readonly factor: number
+  readonly spellings: RegExp
+}
+
+/** From the largest to the smallest. A number without a unit means seconds. */
+const durationUnits: readonly Unit[] = [
+  { symbol: 'd', factor: 86_400_000, spellings: /^(d|days?)$/i },
+  { symbol: 'h', factor: 3_600_000, spellings: /^(h|hrs?|hours?)$/i },
+  { symbol: 'm', factor: 60_000, spellings: /^(m|mins?|minutes?)$/i },
+  { symbol: 's', factor: 1000, spellings: /^(|s|secs?|seconds?)$/i },
+  { symbol: 'ms', factor: 1, spellings: /^(ms|msecs?|milliseconds?)$/i },
+]
+
+const sizeUnits: readonly Unit[] = [
+  { symbol: 'TB', factor: 2 ** 40, spellings: /^t(i?b)?$/i },
+  { symbol: 'GB', factor: 2 ** 30, spellings: /^g(i?b)?$/i },
+  { symbol: 'MB', factor: 2 ** 20, spellings: /^m(i?b)?$/i },
+  { symbol: 'KB', factor: 2 ** 10, spellings: /^k(i?b)?$/i },
+  { symbol: 'B', factor: 1, spellings: /^b?$/i },
+]
+
+const parseText = (declaration: OptionDeclaration, text: string): unknown => {
+  switch (declaration.type) {
+    case 'choice':
+    case 'text':
+      return text
+    case 'flag':
+      if (/^(yes|true|on|1)$/.test(text)) return true
+      return /^(no|false|off|0)$/.test(text) ? false : undefined
+    case 'duration':
+      return scale(parseQuantity(text, durationUnits), declaration.unit === 's' ? 1 / 1000 : 1)
+    case 'size':
+      return Math.floor(parseQuantity(text, sizeUnits))
+    default:
+      return parseNumber(text)
+  }
+}
+
+/** NaN for anything but a decimal number. `Number` alone also accepts an empty text, `0x10` and `Infinity`. */
+const parseNumber = (text: string): number =>
+  /^-?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/.test(text) ? Number(text) : Number.NaN
+
+/** A number with a unit, in the smallest of the units; NaN for any other text. */
+const parseQuantity = (text: string, units: readonly Unit[]): number => {
+  const [, number = '', spelling = ''] = /^(\S*[\d.]) ?([a-z]*)$/i.exec(text) ?? []
+  const unit = units.find(({ spellings }) => spellings.test(spelling))
+  return parseNumber(number) * (unit?.factor ?? Number.NaN)
+}
+
+/** Uses the largest unit of which the amount is a multiple. */
+const formatQuantity = (amount: number, units: readonly Unit[]): string => {
+  const unit =
+    units.find(({ factor }) => amount >= factor && amount % factor === 0) ?? units.at(-1)!
+  return `${amount / unit.factor}${unit.symbol}`
+}
+
+/** Multiplies, and removes the rounding error: 1.1 s are 1100 ms, not 1100.0000000000002. */
+const scale = (value: number, factor: number): number => Number((value * factor).toPrecision(15))
+
+const isWithin = ({ min, max }: Bounded, value: unknown): boolean =>
+  typeof value === 'number' && value >= min && value <= max
