@@ -4,7 +4,10 @@
  * the harness uses.
  */
 
+import type { Json } from '../checkers/shared/fault-events.ts'
+import type { Ability } from './plugin/capabilities/abilities.ts'
 import type { DataType, DataTypes } from './plugin/data-types.ts'
+import type { Fault, FaultDeclaration } from './plugin/fault.ts'
 import type { Options, OptionValues } from './plugin/options.ts'
 import type { System } from './plugin/system.ts'
 import type { Template } from './plugin/template.ts'
@@ -17,6 +20,16 @@ export const defineSystem = <const O extends Options>(
 export const defineWorkload = <T extends DataType, const O extends Options>(
   workload: Workload<T, O, DataTypes[T]>,
 ): Workload => workload as unknown as Workload
+
+/**
+ * Declares a fault. Its `needs` narrow the type of its cluster: with `needs: ['volume']`, `cluster.disks` is present.
+ * The harness refuses a run whose cluster lacks one of the abilities before it starts.
+ * @example
+ * export default defineFault({ needs: ['volume'], heal: (cluster) => cluster.disks.release(), … })
+ */
+export const defineFault = <P extends Json, D extends Json, A extends Ability>(
+  fault: FaultDeclaration<P, D, A>,
+): Fault<P, D> => fault
 
 export const defineTemplate = <const O extends Options>(template: Template<O>): Template =>
   template as unknown as Template

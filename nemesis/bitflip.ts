@@ -30,7 +30,7 @@ export default defineDamageFault({
     }))
     // A bit that is flipped twice would be right again.
     const places = [...new Map(drawn.map((place) => [`${place.path}:${place.at}`, place])).values()]
-    const found = await cluster.disks!.read(node, places)
+    const found = await cluster.disks.read(node, places)
     const changes = places.flatMap(({ path, at, mask }, place) => {
       const was = found[place]!
       return was.length === 1 ? [{ path, at, was, content: Buffer.from([was[0]! ^ mask]) }] : []

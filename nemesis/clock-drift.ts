@@ -25,10 +25,10 @@ export default defineClockFault({
   skew: ({ ppm }) => ({ kind: 'drift', ppm }),
   async observe(cluster, { targets, done: { ppm, skewed } }) {
     const begun = cluster.uptimeMs()
-    const before = await cluster.clocks!.read(targets)
+    const before = await cluster.clocks.read(targets)
     await cluster.sleep(WATCH_MS)
     const tookMs = cluster.uptimeMs() - begun
-    const after = await cluster.clocks!.read(targets)
+    const after = await cluster.clocks.read(targets)
     const gains = targets.flatMap((node) =>
       after[node]!.flatMap(({ pid, offsetMs, isSkewed }) => {
         const earlier = before[node]!.find((reading) => reading.pid === pid)

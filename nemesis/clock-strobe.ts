@@ -3,7 +3,7 @@
  * disagree: code that subtracts two readings sees time run backwards again and again.
  */
 import { z } from 'zod'
-import { type Cluster, planTargets } from '../harness/index.ts'
+import { type ClusterWith, planTargets } from '../harness/index.ts'
 import { checkClocks, clockFields, defineClockFault, nonZero } from './shared/clocks.ts'
 
 const DAY_MS = 86_400_000
@@ -42,11 +42,15 @@ export default defineClockFault({
 })
 
 /** How far the clocks of each node swing during two periods, ms. */
-const measureSwings = async (cluster: Cluster, nodes: readonly string[], periodMs: number) => {
+const measureSwings = async (
+  cluster: ClusterWith<'clocks'>,
+  nodes: readonly string[],
+  periodMs: number,
+) => {
   const until = cluster.uptimeMs() + Math.min(2.5 * periodMs + 100, WATCH_MS)
   const seen = new Map<string, number[]>(nodes.map((node) => [node, []]))
   while (cluster.uptimeMs() < until) {
-    const readings = await cluster.clocks!.read(nodes)
+    const readings = await cluster.clocks.read(nodes)
     for (const node of nodes)
       for (const { isSkewed, offsetMs } of readings[node]!)
         if (isSkewed) seen.get(node)!.push(offsetMs)

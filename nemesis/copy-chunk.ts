@@ -3,7 +3,7 @@
  * found there is well-formed, but old or foreign.
  */
 import { z } from 'zod'
-import { type Cluster, type DataFile, type Random, random } from '../harness/index.ts'
+import { type ClusterWith, type DataFile, type Random, random } from '../harness/index.ts'
 import {
   type Damage,
   damageFields,
@@ -46,7 +46,7 @@ export default defineDamageFault({
 
 /** @returns nothing when both places hold the same, or the file has become shorter */
 const copyPiece = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'disks'>,
   node: string,
   { path, bytes: length }: DataFile,
   most: number,
@@ -55,7 +55,7 @@ const copyPiece = async (
   const bytes = Math.min(most, Math.floor(length / 2))
   const from = draw.int(0, length - bytes)
   const at = draw.int(0, length - bytes)
-  const [piece, was] = (await cluster.disks!.read(node, [
+  const [piece, was] = (await cluster.disks.read(node, [
     { path, at: from, bytes },
     { path, at, bytes },
   ])) as [Buffer, Buffer]

@@ -23,9 +23,9 @@ export default defineLinkFault({
     percent: random.pick([1, 5, 20]),
   }),
   async check(cluster, { percent }, shaped) {
-    const before = await cluster.traffic!.badChecksums()
+    const before = await cluster.traffic.badChecksums()
     const trips = await measureRoundTrips(cluster, shaped, { count: 200 })
-    const after = await cluster.traffic!.badChecksums()
+    const after = await cluster.traffic.badChecksums()
     const wrong = Object.keys(after).reduce(
       (sum, name) => sum + after[name]! - (before[name] ?? 0),
       0,

@@ -4,7 +4,7 @@
  * give the limit as a share of what the node uses at the injection.
  */
 import { z } from 'zod'
-import { type Cluster, monotonicMs, planTargets, targets } from '../harness/index.ts'
+import { type ClusterWith, monotonicMs, planTargets, targets } from '../harness/index.ts'
 import { countEvidence, defineNodeFault, readStates } from './shared/nodes.ts'
 
 /** How long nodes are watched to learn what they use: longer than the timers of most systems. */
@@ -35,7 +35,7 @@ export default defineNodeFault({
             Math.max(LEAST_CORES, Math.round(cores * plan.share * 1e4) / 1e4),
           )
     const before = (await readCpu(cluster, nodes)).map(({ throttled }) => throttled)
-    await cluster.resources!.limitCpu(
+    await cluster.resources.limitCpu(
       Object.fromEntries(nodes.map((name, place) => [name, limits[place]!])),
     )
     return { limits, before }
@@ -50,7 +50,7 @@ export default defineNodeFault({
     const { held, summary } = countEvidence(limited, targets, what)
     return { held: held && throttled.some((times) => times > 0), summary }
   },
-  heal: async (cluster) => cluster.resources!.liftCpu(),
+  heal: async (cluster) => cluster.resources.liftCpu(),
   async healed(cluster, { targets, done: { before } }) {
     const now = await readCpu(cluster, targets)
     const free = now.filter(({ limitCores }) => limitCores === undefined).length
@@ -60,15 +60,15 @@ export default defineNodeFault({
   },
 })
 
-const readCpu = (cluster: Cluster, nodes: readonly string[]) =>
-  Promise.all(nodes.map(async (name) => (await cluster.resources!.cpu(name)) ?? { throttled: 0 }))
+const readCpu = (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
+  Promise.all(nodes.map(async (name) => (await cluster.resources.cpu(name)) ?? { throttled: 0 }))
 
 /** A node that was restarted counts from zero again. */
 const countSince = (now: number, before: number): number => (now < before ? now : now - before)
 
 /** The cores that each node uses. */
 const measureCores = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'processes'>,
   nodes: readonly string[],
 ): Promise<readonly number[]> => {
   const begun = monotonicMs()

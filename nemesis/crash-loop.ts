@@ -3,7 +3,7 @@
  * interrupts recovery itself, at a different point each time. An error in the loop is reported when the fault is healed.
  */
 import { z } from 'zod'
-import { type Cluster, type Processes, planTargets, targets } from '../harness/index.ts'
+import { type ClusterWith, type Processes, planTargets, targets } from '../harness/index.ts'
 import { countEvidence, defineNodeFault, readPids, startNodes } from './shared/nodes.ts'
 
 interface Loop {
@@ -36,13 +36,13 @@ export default defineNodeFault({
   async inject(cluster, nodes, { periodMs }) {
     await stopLoop(cluster)
     const loop: Loop = { crashes: 0, stop: new AbortController() }
-    loops.set(cluster.processes!, loop)
+    loops.set(cluster.processes, loop)
     const before = await readPids(cluster, nodes)
     loop.ended = crashRepeatedly(loop, cluster, nodes, periodMs)
     return { before, periodMs }
   },
   async observe(cluster, { targets, done: { before, periodMs } }) {
-    const { crashes, error } = loops.get(cluster.processes!)!
+    const { crashes, error } = loops.get(cluster.processes)!
     if (error !== undefined) throw error
     const now = await readPids(cluster, targets)
     const changed = now.filter((pid, place) => pid !== before[place]).length
@@ -55,7 +55,7 @@ export default defineNodeFault({
     await startNodes(cluster)
   },
   async healed(cluster, { targets }) {
-    const { crashes = 0, error } = loops.get(cluster.processes!) ?? {}
+    const { crashes = 0, error } = loops.get(cluster.processes) ?? {}
     if (error !== undefined) throw error
     const before = await readPids(cluster, targets)
     await cluster.sleep(STAY_MS)
@@ -67,7 +67,7 @@ export default defineNodeFault({
 
 const crashRepeatedly = async (
   loop: Loop,
-  cluster: Cluster,
+  cluster: ClusterWith<'processes'>,
   nodes: readonly string[],
   periodMs: number,
 ): Promise<void> => {
@@ -75,9 +75,9 @@ const crashRepeatedly = async (
   try {
     while (!signal.aborted) {
       const period = cluster.sleep(periodMs, signal)
-      await cluster.processes!.kill(nodes)
+      await cluster.processes.kill(nodes)
       loop.crashes++
-      await cluster.processes!.start(nodes)
+      await cluster.processes.start(nodes)
       await period
     }
   } catch (error) {
@@ -85,8 +85,8 @@ const crashRepeatedly = async (
   }
 }
 
-const stopLoop = async ({ processes }: Cluster): Promise<void> => {
-  const loop = loops.get(processes!)
+const stopLoop = async ({ processes }: ClusterWith<'processes'>): Promise<void> => {
+  const loop = loops.get(processes)
   loop?.stop.abort()
   await loop?.ended
 }

@@ -4,7 +4,7 @@
  * they cannot keep. Healing kills the nodes, mounts their file systems again and starts them; what was not synced when the
  * disk failed is lost.
  */
-import { type Cluster, planTargets } from '../harness/index.ts'
+import { type ClusterWith, planTargets } from '../harness/index.ts'
 import { checkDisksHealed, findNodesByWrite } from './shared/disks.ts'
 import { countEvidence, defineNodeFault, nodeNames, targetsOnly } from './shared/nodes.ts'
 
@@ -19,7 +19,7 @@ export default defineNodeFault({
   evidence: 'a test write fails with EIO; after healing, it succeeds and the node runs',
   plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),
   async inject(cluster, targets) {
-    await cluster.disks!.fail(targets)
+    await cluster.disks.fail(targets)
   },
   observe: async (cluster, { targets }) =>
     countEvidence((await findFailing(cluster, targets)).length, targets, 'disks fail with EIO'),
@@ -27,14 +27,16 @@ export default defineNodeFault({
     for (let repair = 1; repair <= REPAIRS; repair++) {
       const failing = await findFailing(cluster, nodeNames(cluster))
       if (failing.length === 0) break
-      await cluster.processes!.kill(failing)
-      await cluster.disks!.repair(failing)
+      await cluster.processes.kill(failing)
+      await cluster.disks.repair(failing)
     }
-    await cluster.processes!.start(nodeNames(cluster))
+    await cluster.processes.start(nodeNames(cluster))
   },
   healed: checkDisksHealed,
 })
 
 /** An unmounted disk is one whose repair failed half-way. */
-const findFailing = (cluster: Cluster, nodes: readonly string[]): Promise<readonly string[]> =>
-  findNodesByWrite(cluster, nodes, ['EIO', 'unmounted'])
+const findFailing = (
+  cluster: ClusterWith<'disks'>,
+  nodes: readonly string[],
+): Promise<readonly string[]> => findNodesByWrite(cluster, nodes, ['EIO', 'unmounted'])

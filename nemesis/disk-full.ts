@@ -13,14 +13,14 @@ export default defineNodeFault({
   evidence: 'a test write fails with ENOSPC; after healing, it succeeds',
   plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),
   async inject(cluster, targets) {
-    await cluster.disks!.fill(targets)
+    await cluster.disks.fill(targets)
   },
   async observe(cluster, { targets }) {
     const { length } = await findNodesByWrite(cluster, targets, ['ENOSPC'])
     return countEvidence(length, targets, 'disks have no space left')
   },
   async heal(cluster) {
-    await cluster.disks!.empty()
+    await cluster.disks.empty()
     await startNodes(cluster)
   },
   healed: checkDisksHealed,

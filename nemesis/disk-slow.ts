@@ -3,7 +3,7 @@
  * page cache are not slowed until they have to be written out. A node that restarts meanwhile has no limit.
  */
 import { z } from 'zod'
-import { type Cluster, type Evidence, planTargets, targets } from '../harness/index.ts'
+import { type ClusterWith, type Evidence, planTargets, targets } from '../harness/index.ts'
 import { defineNodeFault } from './shared/nodes.ts'
 
 /** The measurement takes half a second, the start of the limit included, and is this inexact. */
@@ -28,22 +28,22 @@ export default defineNodeFault({
     bytesPerSecond: random.pick([65_536, 262_144, 1_048_576]),
   }),
   async inject(cluster, targets, { bytesPerSecond }) {
-    await cluster.disks!.throttle(targets, bytesPerSecond)
+    await cluster.disks.throttle(targets, bytesPerSecond)
     return { targets, bytesPerSecond }
   },
   observe: (cluster, { done }) => checkRates(cluster, done, true),
-  heal: async (cluster) => cluster.disks!.unthrottle(),
+  heal: async (cluster) => cluster.disks.unthrottle(),
   healed: (cluster, { done }) => checkRates(cluster, done, false),
 })
 
 const checkRates = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'disks'>,
   done: { readonly targets: readonly string[]; readonly bytesPerSecond: number },
   isLimited: boolean,
 ): Promise<Evidence> => {
   const { targets, bytesPerSecond } = done
   const half = Math.max(16_384, Math.floor(bytesPerSecond / 2))
-  const rates = await Promise.all(targets.map((name) => cluster.disks!.writeRate(name, half)))
+  const rates = await Promise.all(targets.map((name) => cluster.disks.writeRate(name, half)))
   const formatted = rates.map((rate, place) => `${targets[place]} ${Math.round(rate / 1024)}`)
   return {
     held: rates.every((rate) => rate <= bytesPerSecond * TOLERANCE === isLimited),

@@ -10,18 +10,18 @@ import { countEvidence, defineNodeFault, targetsOnly } from './shared/nodes.ts'
 export default defineNodeFault({
   summary: 'makes disk writes hang for a while',
   schema: targetsOnly,
-  needs: ['volume'],
+  needs: ['processes', 'volume'],
   // A process that waits for its disk cannot be killed.
   acts: 'node',
   evidence: 'a test write hangs; after healing, it succeeds',
   plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),
   async inject(cluster, targets) {
-    await cluster.disks!.stall(targets)
+    await cluster.disks.stall(targets)
   },
   async observe(cluster, { targets }) {
     const { length } = await findNodesByWrite(cluster, targets, ['waits'])
     return countEvidence(length, targets, 'disks block a test write')
   },
-  heal: async (cluster) => cluster.disks!.release(),
+  heal: async (cluster) => cluster.disks.release(),
   healed: checkDisksHealed,
 })

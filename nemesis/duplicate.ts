@@ -17,7 +17,7 @@ export default defineLinkFault({
   }),
   async check(cluster, { percent }, shaped) {
     const { within, others } = await compareRoundTrips(cluster, shaped, { count: 100 })
-    const counts = await cluster.traffic!.counts('duplicate')
+    const counts = await cluster.traffic.counts('duplicate')
     const packets = counts.reduce((sum, count) => sum + count.packets, 0)
     const copied = counts.reduce((sum, count) => sum + count.touched, 0)
     const [twice, elsewhere] = [countCopies(within), countCopies(others)]

@@ -4,7 +4,7 @@
  * usual limit. Healing restarts nodes that ended for lack of files.
  */
 import { z } from 'zod'
-import { type Cluster, planTargets, targets } from '../harness/index.ts'
+import { type ClusterWith, planTargets, targets } from '../harness/index.ts'
 import { countEvidence, defineNodeFault, startNodes } from './shared/nodes.ts'
 
 export default defineNodeFault({
@@ -25,7 +25,7 @@ export default defineNodeFault({
   /** @returns the limits of the main processes before and after */
   async inject(cluster, nodes, { spare }) {
     const before = await readLimits(cluster, nodes)
-    await cluster.resources!.limitFds(nodes, spare)
+    await cluster.resources.limitFds(nodes, spare)
     return { before, limits: await readLimits(cluster, nodes) }
   },
   async observe(cluster, { targets, done: { before, limits } }) {
@@ -40,7 +40,7 @@ export default defineNodeFault({
     return countEvidence(limited, targets, `nodes limited: ${files.join(', ')}`)
   },
   async heal(cluster) {
-    await cluster.resources!.liftFds()
+    await cluster.resources.liftFds()
     await startNodes(cluster)
   },
   async healed(cluster, { targets, done }) {
@@ -51,7 +51,7 @@ export default defineNodeFault({
   },
 })
 
-const readFiles = (cluster: Cluster, nodes: readonly string[]) =>
-  Promise.all(nodes.map((name) => cluster.resources!.fds(name)))
-const readLimits = async (cluster: Cluster, nodes: readonly string[]) =>
+const readFiles = (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
+  Promise.all(nodes.map((name) => cluster.resources.fds(name)))
+const readLimits = async (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
   (await readFiles(cluster, nodes)).map((use) => use?.limit ?? 0)

@@ -4,12 +4,16 @@
  * addition whose answer is lost is looked up until it is decided.
  */
 import { z } from 'zod'
-import type { Fault } from '../harness/index.ts'
+import { defineFault } from '../harness/index.ts'
 import { keepsMajority, membershipRestored } from './shared/membership.ts'
 
 type GrowPlan = { readonly count: number; readonly force?: true }
 
-export default {
+export default defineFault<
+  GrowPlan,
+  { readonly targets: readonly string[] },
+  'membership' | 'spare' | 'processes'
+>({
   summary: 'adds nodes to the running cluster, then removes them',
   schema: z.strictObject({
     /** How many nodes are added. */
@@ -24,21 +28,21 @@ export default {
   evidence: 'the member lists of all nodes that answer, including the new one',
   plan: () => ({ count: 1 }),
   async inject(cluster, { count, force }) {
-    const targets = (await cluster.membership!.outside()).slice(0, count)
+    const targets = (await cluster.membership.outside()).slice(0, count)
     if (targets.length < count)
       throw new Error(`expected ${count} spare nodes, found ${targets.length}`)
     for (const name of targets) {
-      const members = await cluster.membership!.view()
+      const members = await cluster.membership.view()
       if (force !== true && !keepsMajority(members, cluster.nodes.length, { with: name }))
         throw new Error(
           `after adding ${name}, the nodes that answer would be no majority; "force": true adds it anyway`,
         )
-      await cluster.membership!.add(name)
+      await cluster.membership.add(name)
     }
     return { targets, done: { targets } }
   },
   async observe(cluster, { targets }) {
-    const { members, pending, views } = await cluster.membership!.view()
+    const { members, pending, views } = await cluster.membership.view()
     const lists = Object.values(views)
     const agree = lists.filter((view) => targets.every((name) => view.members.includes(name)))
     return {
@@ -48,4 +52,4 @@ export default {
     }
   },
   ...membershipRestored,
-} satisfies Fault<GrowPlan, { readonly targets: readonly string[] }>
+})

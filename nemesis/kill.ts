@@ -20,7 +20,7 @@ export default defineNodeFault({
   evidence: 'the process is gone; after healing, a new one runs',
   plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'all') }),
   async inject(cluster, targets) {
-    await cluster.processes!.kill(targets)
+    await cluster.processes.kill(targets)
   },
   observe: checkGone,
   heal: startNodes,

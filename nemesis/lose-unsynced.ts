@@ -22,8 +22,8 @@ export default defineNodeFault({
     targets: nth === 0 ? 'all' : planTargets(topology, random, nth, 'all'),
   }),
   async inject(cluster, nodes) {
-    await cluster.processes!.kill(nodes)
-    const losses = await cluster.disks!.loseUnsynced(nodes)
+    await cluster.processes.kill(nodes)
+    const losses = await cluster.disks.loseUnsynced(nodes)
     return { losses: losses.map((loss) => ({ ...loss })) }
   },
   async observe(cluster, injection) {

@@ -25,7 +25,7 @@ export default defineLinkFault({
   async check(cluster, { percent, burst = 1 }, shaped) {
     const { others } = await compareRoundTrips(cluster, shaped, { count: 100 })
     const worst = Math.max(0, ...others.map(lostShare))
-    const counts = await cluster.traffic!.counts('loss')
+    const counts = await cluster.traffic.counts('loss')
     const packets = counts.reduce((sum, count) => sum + count.packets, 0)
     const lost = counts.reduce((sum, count) => sum + count.touched, 0)
     const planned = (packets * percent) / 100

@@ -4,7 +4,7 @@
  * allocation, a point that no other kill chooses. Healing lifts the limits and starts the nodes that were killed.
  */
 import { z } from 'zod'
-import { type Cluster, planTargets, type Targets, targets } from '../harness/index.ts'
+import { type ClusterWith, planTargets, type Targets, targets } from '../harness/index.ts'
 import { countEvidence, defineNodeFault, nodeNames } from './shared/nodes.ts'
 
 const MB = 2 ** 20
@@ -37,13 +37,13 @@ export default defineNodeFault({
     const pids = await listPids(cluster, nodes)
     const limits = await Promise.all(
       nodes.map(async (name): Promise<readonly [string, number]> => {
-        const { used, needed } = (await cluster.resources!.memory(name)) ?? { used: 0, needed: 0 }
+        const { used, needed } = (await cluster.resources.memory(name)) ?? { used: 0, needed: 0 }
         if (plan.kind === 'limit') return [name, used + plan.spareMb * MB]
         return [name, needed + (plan.kind === 'oom' ? OOM_SPARE_MB : plan.spareMb) * MB]
       }),
     )
-    await cluster.resources!.limitMemory(Object.fromEntries(limits))
-    if (plan.kind === 'oom') await cluster.resources!.exhaustMemory(nodes)
+    await cluster.resources.limitMemory(Object.fromEntries(limits))
+    if (plan.kind === 'oom') await cluster.resources.exhaustMemory(nodes)
     return { kind: plan.kind, limits: Object.fromEntries(limits), pids }
   },
   observe: (cluster, { targets, done: { kind, limits, pids } }) =>
@@ -51,34 +51,37 @@ export default defineNodeFault({
       ? checkKilled(cluster, targets, pids)
       : checkLimited(cluster, targets, kind, limits),
   async heal(cluster) {
-    await cluster.resources!.liftMemory()
+    await cluster.resources.liftMemory()
     const killed = await Promise.all(
       nodeNames(cluster).map(async (name) => {
-        const { state } = await cluster.processes!.state(name)
-        return state === 'gone' && (await cluster.resources!.wasOutOfMemory(name)) ? [name] : []
+        const { state } = await cluster.processes.state(name)
+        return state === 'gone' && (await cluster.resources.wasOutOfMemory(name)) ? [name] : []
       }),
     )
-    await cluster.processes!.start(killed.flat())
+    await cluster.processes.start(killed.flat())
   },
   async healed(cluster, { targets }) {
-    const uses = await Promise.all(targets.map((name) => cluster.resources!.memory(name)))
+    const uses = await Promise.all(targets.map((name) => cluster.resources.memory(name)))
     const free = uses.filter((use) => use !== undefined && use.limit === undefined).length
     const hits = uses.map((use) => use?.hits ?? 0)
     return countEvidence(free, targets, 'nodes run without a limit', { hits })
   },
 })
 
-const listPids = async (cluster: Cluster, nodes: readonly string[]): Promise<readonly number[]> =>
-  (await Promise.all(nodes.map((name) => cluster.processes!.list(name))))
+const listPids = async (
+  cluster: ClusterWith<'processes'>,
+  nodes: readonly string[],
+): Promise<readonly number[]> =>
+  (await Promise.all(nodes.map((name) => cluster.processes.list(name))))
     .flat()
     .map(({ pid }) => pid)
 
 const checkKilled = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'processes' | 'resources'>,
   targets: readonly string[],
   pids: readonly number[],
 ) => {
-  const killed = await Promise.all(targets.map((name) => cluster.resources!.wasOutOfMemory(name)))
+  const killed = await Promise.all(targets.map((name) => cluster.resources.wasOutOfMemory(name)))
   const left = await listPids(cluster, targets)
   const gone = pids.filter((pid) => !left.includes(pid)).length
   const what = `nodes had a process killed by the kernel; ${gone} of ${pids.length} processes gone`
@@ -87,12 +90,12 @@ const checkKilled = async (
 }
 
 const checkLimited = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'resources'>,
   targets: readonly string[],
   kind: string,
   limits: Readonly<Record<string, number>>,
 ) => {
-  const uses = await Promise.all(targets.map((name) => cluster.resources!.memory(name)))
+  const uses = await Promise.all(targets.map((name) => cluster.resources.memory(name)))
   const limited = uses.filter(
     (use, place) =>
       use?.limit !== undefined && use.limit <= Math.max(limits[targets[place]!]!, LEAST_BYTES),

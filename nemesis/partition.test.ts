@@ -61,15 +61,15 @@ describe('shapes', () => {
   })
 
   test('a plan without links is refused', () => {
-    const refuses = partition.refuses
+    const refuses = partition.refuses!
     expect(refuses({ shape: 'link', from: 'n1', to: 'n1' }, topology(3))).toContain('to itself')
     expect(refuses({ shape: 'isolate', targets: ['n1'] }, topology(1))).toContain('clients')
     expect(refuses({ shape: 'clients', targets: ['n1'] }, topology(1))).toBeUndefined()
   })
 
   test('only what is held needs a queue', () => {
-    expect(partition.needsFor({ shape: 'isolate', targets: ['n1'], hold: true })).toEqual(['hold'])
-    expect(partition.needsFor({ shape: 'isolate', targets: ['n1'] })).toEqual([])
+    expect(partition.needsFor!({ shape: 'isolate', targets: ['n1'], hold: true })).toEqual(['hold'])
+    expect(partition.needsFor!({ shape: 'isolate', targets: ['n1'] })).toEqual([])
   })
 
   test('in a majorities ring everybody sees a majority, and no two the same', () => {

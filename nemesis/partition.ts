@@ -8,8 +8,9 @@ import { z } from 'zod'
 import {
   CLIENTS,
   type Cluster,
+  type ClusterWith,
+  defineFault,
   type Evidence,
-  type Fault,
   type Grudge,
   type Link,
   type Random,
@@ -57,7 +58,7 @@ type Done = {
   readonly held?: readonly Link[]
 }
 
-export default {
+export default defineFault<PartitionPlan, Done, 'partition'>({
   summary:
     'partitions the network: isolates nodes, splits the cluster, cuts single or one-way links',
   schema,
@@ -84,28 +85,37 @@ export default {
     const targets = all.filter((name) => hit.includes(name))
     if (resolved.shape !== 'isolate' || resolved.hold !== true) {
       // The episode that this one replaces may have held packets.
-      await Promise.all([cluster.network!.setGrudge(grudge), cluster.traffic?.clear('hold')])
+      await Promise.all([cluster.network.setGrudge(grudge), cluster.traffic?.clear('hold')])
       return { targets, done: { ...resolved, grudge } }
     }
     const held = Object.entries(grudge).flatMap(([to, senders]) =>
       senders.map((from) => ({ from, to })),
     )
-    await Promise.all([cluster.network!.clear(), cluster.traffic!.shape(held, { kind: 'hold' })])
+    await Promise.all([
+      cluster.network.clear(),
+      withTraffic(cluster).traffic.shape(held, { kind: 'hold' }),
+    ])
     return { targets, done: { ...resolved, grudge: {}, held } }
   },
   observe: (cluster, { done: { held, grudge } }) =>
-    held === undefined ? checkCuts(cluster, grudge) : checkHeld(cluster, held),
+    held === undefined ? checkCuts(cluster, grudge) : checkHeld(withTraffic(cluster), held),
   async heal(cluster) {
     // A cluster without `traffic` cannot have held packets.
-    await Promise.all([cluster.network!.clear(), cluster.traffic?.clear('hold')])
+    await Promise.all([cluster.network.clear(), cluster.traffic?.clear('hold')])
   },
   async healed(cluster, { done: { held } }) {
     const evidence = await checkCuts(cluster, {})
     if (held === undefined || !evidence.held) return evidence
-    const trips = await measureRoundTrips(cluster, held.slice(0, 1), { count: 5 })
+    const trips = await measureRoundTrips(withTraffic(cluster), held.slice(0, 1), { count: 5 })
     return { ...evidence, held: trips.every(({ replies }) => replies.length > 0) }
   },
-} satisfies Fault<PartitionPlan, Done>
+})
+
+/** Only a plan that holds packets needs `traffic`, so `needs` does not promise it. `needsFor` asks for it. */
+const withTraffic = (cluster: Cluster): ClusterWith<'traffic'> => {
+  if (cluster.traffic === undefined) throw new Error('this cluster cannot hold packets')
+  return cluster as ClusterWith<'traffic'>
+}
 
 /** Resolves roles and draws sides: the result names nodes. */
 const resolvePlan = async (cluster: Cluster, plan: PartitionPlan): Promise<PartitionPlan> => {
@@ -221,8 +231,8 @@ const ring = (order: readonly string[]): Grudge => {
 }
 
 /** Evidence that a probe is dropped on every link that is cut, and passes on every other one. */
-const checkCuts = async (cluster: Cluster, grudge: Grudge): Promise<Evidence> => {
-  const probes = (await cluster.network!.probe()).map((probe) => {
+const checkCuts = async (cluster: ClusterWith<'network'>, grudge: Grudge): Promise<Evidence> => {
+  const probes = (await cluster.network.probe()).map((probe) => {
     const isCut = grudge[probe.to]?.includes(probe.from) ?? false
     return { ...probe, isCut, isRight: probe.outcome === (isCut ? 'dropped' : 'delivered') }
   })
@@ -238,9 +248,12 @@ const checkCuts = async (cluster: Cluster, grudge: Grudge): Promise<Evidence> =>
 }
 
 /** Evidence that echo requests over held links wait, while those over other links are answered. */
-const checkHeld = async (cluster: Cluster, held: readonly Link[]): Promise<Evidence> => {
+const checkHeld = async (
+  cluster: ClusterWith<'traffic'>,
+  held: readonly Link[],
+): Promise<Evidence> => {
   const trips = await measureRoundTrips(cluster, held, { count: 5, waitMs: 100 })
-  const counts = await cluster.traffic!.counts('hold')
+  const counts = await cluster.traffic.counts('hold')
   const packets = counts.reduce((sum, { touched }) => sum + touched, 0)
   const wrong = trips.filter(({ ways, replies }) => ways > 0 === replies.length > 0)
   return {

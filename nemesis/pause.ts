@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import {
   type Ability,
-  type Cluster,
+  type ClusterWith,
   type Evidence,
   planTargets,
   targets,
@@ -53,8 +53,8 @@ export default defineNodeFault({
       // Nodes that an earlier episode froze resume at the same moment.
       const others = all.filter((name) => !nodes.includes(name))
       await Promise.all([
-        cluster.processes!.pause(nodes),
-        cluster.processes!.resume(others),
+        cluster.processes.pause(nodes),
+        cluster.processes.resume(others),
         continueProcesses(cluster),
       ])
       return {}
@@ -66,9 +66,9 @@ export default defineNodeFault({
     if (found.length === 0)
       throw new Error(`no process of ${nodes.join(', ')} matches ${JSON.stringify(process)}`)
     const pids = found.map(({ pid }) => pid)
-    await cluster.processes!.signal(pids, 'SIGSTOP')
+    await cluster.processes.signal(pids, 'SIGSTOP')
     // Afterwards, so that a process that an earlier episode stopped does not run in between.
-    await cluster.processes!.resume(all)
+    await cluster.processes.resume(all)
     await continueProcesses(cluster, pids)
     return { pids }
   },
@@ -77,7 +77,7 @@ export default defineNodeFault({
       ? checkFrozen(cluster, targets)
       : checkStopped(cluster, targets, done.pids),
   async heal(cluster) {
-    await cluster.processes!.resume(nodeNames(cluster))
+    await cluster.processes.resume(nodeNames(cluster))
     await continueProcesses(cluster)
   },
   async healed(cluster, { targets }) {
@@ -96,22 +96,25 @@ export default defineNodeFault({
 
 /** Resumes all processes that were stopped by a signal, except some. */
 const continueProcesses = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'processes'>,
   except: readonly number[] = [],
 ): Promise<void> => {
   const stopped = (await listProcesses(cluster, nodeNames(cluster))).filter(
     ({ pid, isStopped }) => isStopped && !except.includes(pid),
   )
-  await cluster.processes!.signal(
+  await cluster.processes.signal(
     stopped.map(({ pid }) => pid),
     'SIGCONT',
   )
 }
 
-const listProcesses = async (cluster: Cluster, nodes: readonly string[]) =>
-  (await Promise.all(nodes.map((name) => cluster.processes!.list(name)))).flat()
+const listProcesses = async (cluster: ClusterWith<'processes'>, nodes: readonly string[]) =>
+  (await Promise.all(nodes.map((name) => cluster.processes.list(name)))).flat()
 
-const checkFrozen = async (cluster: Cluster, targets: readonly string[]): Promise<Evidence> => {
+const checkFrozen = async (
+  cluster: ClusterWith<'processes'>,
+  targets: readonly string[],
+): Promise<Evidence> => {
   const before = await readStates(cluster, targets)
   await cluster.sleep(WATCH_MS)
   const frozen = (await readStates(cluster, targets)).filter(
@@ -122,7 +125,7 @@ const checkFrozen = async (cluster: Cluster, targets: readonly string[]): Promis
 }
 
 const checkStopped = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'processes'>,
   targets: readonly string[],
   pids: readonly number[],
 ): Promise<Evidence> => {

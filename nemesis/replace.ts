@@ -29,12 +29,12 @@ export default defineNodeFault({
     const before: string[] = []
     await removeMembers(cluster, targets, force, async (name, { identities }) => {
       before.push(identities[name] ?? '')
-      await cluster.membership!.add(name)
+      await cluster.membership.add(name)
     })
     return { before }
   },
   async observe(cluster, { targets, done: { before } }) {
-    const { identities, views } = await cluster.membership!.view()
+    const { identities, views } = await cluster.membership.view()
     const lists = Object.values(views)
     const agree = lists.filter((list) =>
       targets.every(

@@ -3,7 +3,8 @@
  * possible at once, so this finds requests whose outcome the client cannot know, and systems that do not reconnect.
  */
 import { z } from 'zod'
-import type { Fault, Link } from '../harness/index.ts'
+import type { Link } from '../harness/index.ts'
+import { defineFault } from '../harness/index.ts'
 import { type Links, linkChecks, links, planLinks, resolveLinks } from './shared/links.ts'
 
 interface Done {
@@ -12,7 +13,7 @@ interface Done {
   readonly cut: readonly string[]
 }
 
-export default {
+export default defineFault<{ readonly links: Links }, { [K in keyof Done]: Done[K] }, 'reset'>({
   summary: 'resets TCP connections',
   schema: z.strictObject({ links }),
   ...linkChecks,
@@ -25,10 +26,10 @@ export default {
   },
   async inject(cluster, plan) {
     const { targets, links: shaped } = await resolveLinks(cluster, plan.links)
-    return { targets, done: { shaped, cut: await cluster.traffic!.reset(shaped) } }
+    return { targets, done: { shaped, cut: await cluster.traffic.reset(shaped) } }
   },
   async observe(cluster, { done: { shaped, cut } }) {
-    const open = await cluster.traffic!.connections(shaped)
+    const open = await cluster.traffic.connections(shaped)
     const left = cut.filter((connection) => open.includes(connection)).length
     return {
       held: cut.length > 0 && left === 0,
@@ -38,7 +39,7 @@ export default {
   // New connections were possible all the time.
   heal: async () => {},
   async healed(cluster, { done }) {
-    const { length } = await cluster.traffic!.connections(done.shaped)
+    const { length } = await cluster.traffic.connections(done.shaped)
     return { held: true, summary: `${length} connections are open over these links` }
   },
-} satisfies Fault<{ readonly links: Links }, { [K in keyof Done]: Done[K] }>
+})

@@ -38,9 +38,9 @@ export default defineNodeFault({
     const before = await readPids(cluster, nodes)
     const served: (boolean | null)[] = []
     for (const step of order === 'rolling' ? nodes.map((name) => [name]) : [nodes]) {
-      if (by === 'kill') await cluster.processes!.kill(step)
-      else await cluster.processes!.terminate(step, GRACE_MS)
-      await cluster.processes!.start(step)
+      if (by === 'kill') await cluster.processes.kill(step)
+      else await cluster.processes.terminate(step, GRACE_MS)
+      await cluster.processes.start(step)
       served.push(await awaitService(cluster))
     }
     return { before, served }

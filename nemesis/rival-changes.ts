@@ -6,7 +6,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { z } from 'zod'
-import { type Cluster, type Fault, type Membership, unknownTargets } from '../harness/index.ts'
+import { type ClusterWith, defineFault, type Membership, unknownTargets } from '../harness/index.ts'
 import { membershipRestored } from './shared/membership.ts'
 
 const schema = z.strictObject({
@@ -26,7 +26,11 @@ const stopRequests = new WeakMap<Membership, () => Promise<unknown>>()
 const RESTORES = 100
 const SETTLE_MS = 300
 
-export default {
+export default defineFault<
+  z.infer<typeof schema>,
+  { readonly targets: readonly string[] },
+  'membership' | 'processes'
+>({
   summary: 'requests conflicting membership changes from several nodes at the same time',
   schema,
   unknownNodes: ({ changes }, topology) =>
@@ -55,7 +59,7 @@ export default {
     }
   },
   async inject(cluster, { changes, periodMs }) {
-    await stopRequests.get(cluster.membership!)?.()
+    await stopRequests.get(cluster.membership)?.()
     const stop = new AbortController()
     // Each node of `via` listens to it.
     setMaxListeners(0, stop.signal)
@@ -64,7 +68,7 @@ export default {
         via.map((node) => requestRemoval(cluster, node, remove, periodMs, stop.signal)),
       ),
     )
-    stopRequests.set(cluster.membership!, () => {
+    stopRequests.set(cluster.membership, () => {
       stop.abort()
       return ended
     })
@@ -72,7 +76,7 @@ export default {
     return { targets, done: { targets } }
   },
   async observe(cluster, { targets }) {
-    const views = Object.entries((await cluster.membership!.view()).views)
+    const views = Object.entries((await cluster.membership.view()).views)
     const without = views.find(([, { members }]) => targets.some((name) => !members.includes(name)))
     return {
       held: without !== undefined,
@@ -83,19 +87,19 @@ export default {
     }
   },
   async heal(cluster) {
-    await stopRequests.get(cluster.membership!)?.()
+    await stopRequests.get(cluster.membership)?.()
     for (let restore = 0; restore < RESTORES; restore++) {
-      await cluster.membership!.restore()
+      await cluster.membership.restore()
       await cluster.sleep(SETTLE_MS)
       if ((await membershipRestored.healed(cluster)).held) return
     }
   },
   healed: membershipRestored.healed,
-} satisfies Fault<z.infer<typeof schema>, { readonly targets: readonly string[] }>
+})
 
 /** Asks a node to remove another one until it accepts. */
 const requestRemoval = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'membership'>,
   node: string,
   remove: string,
   periodMs: number,
@@ -103,7 +107,7 @@ const requestRemoval = async (
 ): Promise<void> => {
   while (!signal.aborted) {
     const period = cluster.sleep(periodMs, signal)
-    const isAccepted = await cluster.membership!.ask(node, 'remove', remove).then(
+    const isAccepted = await cluster.membership.ask(node, 'remove', remove).then(
       () => true,
       () => false,
     )

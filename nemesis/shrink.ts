@@ -30,7 +30,7 @@ export default defineNodeFault({
     await removeMembers(cluster, targets, force)
   },
   async observe(cluster, { targets }) {
-    const { members, pending, views } = await cluster.membership!.view()
+    const { members, pending, views } = await cluster.membership.view()
     const lists = Object.values(views).map((view) => [...view.members, ...view.pending])
     const agree = lists.filter((list) => !targets.some((name) => list.includes(name)))
     return {

@@ -35,7 +35,7 @@ export default defineNodeFault({
   }),
   async inject(cluster, targets, { ageMs, force }) {
     const nodes = await resolveDamageTargets(cluster, { targets, ...(force && { force }) })
-    const { processes, disks } = { processes: cluster.processes!, disks: cluster.disks! }
+    const { processes, disks } = cluster
     await processes.pause(nodes)
     try {
       await Promise.all(nodes.map((name) => disks.snapshot(name)))
@@ -67,7 +67,7 @@ export default defineNodeFault({
     }
   },
   async heal(cluster) {
-    await cluster.processes!.resume(nodeNames(cluster))
+    await cluster.processes.resume(nodeNames(cluster))
     await healDamage(cluster)
   },
   healed: (cluster, { targets }) => checkDamageHealed(cluster, { targets, done: { damage: [] } }),

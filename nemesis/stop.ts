@@ -29,7 +29,7 @@ export default defineNodeFault({
     graceMs: 10_000,
   }),
   async inject(cluster, nodes, { graceMs }) {
-    const ended = await cluster.processes!.terminate(nodes, graceMs)
+    const ended = await cluster.processes.terminate(nodes, graceMs)
     return { endings: ended.map((ending) => ({ ...ending })) }
   },
   async observe(cluster, injection) {

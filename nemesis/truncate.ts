@@ -30,9 +30,9 @@ export default defineDamageFault({
       const cut = draw.int(1, Math.min(bytes, length))
       return { path, at: length - cut, bytes: cut }
     })
-    const found = await cluster.disks!.read(node, places)
+    const found = await cluster.disks.read(node, places)
     const damage = places.map(async ({ path, at, bytes }, place): Promise<Damage[]> => {
-      const length = await cluster.disks!.truncate(node, path, at)
+      const length = await cluster.disks.truncate(node, path, at)
       // The node itself has removed or shortened the file meanwhile.
       if (length === undefined) return []
       const was = fingerprint(found[place]!)

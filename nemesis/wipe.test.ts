@@ -159,8 +159,8 @@ describe('a change of membership', () => {
   it('is refused for a system that has none', () => {
     const { hasMembership: _, ...without } = topology(3)
     expect(shrink.refuses!({ targets: ['r1'] }, without)).toContain('cannot remove nodes')
-    expect(grow.refuses({ count: 1 }, without)).toContain('cannot add nodes')
-    expect(grow.refuses({ count: 1 }, topology(3))).toBeUndefined()
+    expect(grow.refuses!({ count: 1 }, without)).toContain('cannot add nodes')
+    expect(grow.refuses!({ count: 1 }, topology(3))).toBeUndefined()
     expect(replace.refuses!({ targets: ['r1'] }, without)).toContain('cannot replace nodes')
   })
 })

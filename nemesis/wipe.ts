@@ -9,6 +9,7 @@
 import { z } from 'zod'
 import {
   type Cluster,
+  type ClusterWith,
   maxTargetCount,
   type Targets,
   type Topology,
@@ -55,15 +56,15 @@ export default defineNodeFault({
       // Meanwhile another node may have been removed.
       if (force !== true && (await findSpare(cluster, targets)).length < targets.length)
         throw noMajority(targets)
-      await processes!.kill(targets)
-      await processes!.wipe(targets)
-      restoring.set(processes!, new Set([...(restoring.get(processes!) ?? []), ...targets]))
+      await processes.kill(targets)
+      await processes.wipe(targets)
+      restoring.set(processes, new Set([...(restoring.get(processes) ?? []), ...targets]))
     }
     await (membership === undefined ? lose() : membership.inTurn(lose))
   },
   async observe(cluster, { targets }) {
     const gone = await countInState(cluster, targets, 'gone')
-    const wiped = await Promise.all(targets.map((name) => cluster.processes!.isWiped(name)))
+    const wiped = await Promise.all(targets.map((name) => cluster.processes.isWiped(name)))
     const empty = wiped.filter(Boolean).length
     return {
       held: gone === targets.length && empty === targets.length,
@@ -86,7 +87,7 @@ const POLL_MS = 50
  * new one, and a node that was wiped before may still have nothing. Waits until there is one. @throws Error if there is none
  */
 const waitForVoters = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'processes'>,
   wanted: readonly string[],
 ): Promise<readonly string[]> => {
   // In containers, each look takes time too.
@@ -108,7 +109,7 @@ const noMajority = (without: readonly string[]): Error =>
 
 /** Those of the nodes that can all lose their data now. */
 const findSpare = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'processes'>,
   wanted: readonly string[],
 ): Promise<readonly string[]> => {
   const lost = new Set([...(await findLost(cluster)), ...(await findDamaged(cluster))])
@@ -128,7 +129,7 @@ const restoring = new WeakMap<NonNullable<Cluster['processes']>, Set<string>>()
 const READY_MS = 200
 
 /** Nodes that cannot vote: they do not know yet that they are members, or, without a membership, may lack their data. */
-const findLost = async (cluster: Cluster): Promise<readonly string[]> => {
+const findLost = async (cluster: ClusterWith<'processes'>): Promise<readonly string[]> => {
   const { nodes, membership, processes } = cluster
   const names = nodes.map(({ name }) => name)
   if (membership !== undefined) {
@@ -138,14 +139,14 @@ const findLost = async (cluster: Cluster): Promise<readonly string[]> => {
     )
     return names.filter((name) => !(name in views))
   }
-  const lacking = restoring.get(processes!) ?? new Set()
+  const lacking = restoring.get(processes) ?? new Set()
   if (lacking.size > 0)
     await cluster.awaitReady?.(READY_MS, new AbortController().signal).then(
       () => lacking.clear(),
       () => {},
     )
   const isEmpty = async (name: string): Promise<boolean> =>
-    (await processes!.state(name)).state === 'gone' && processes!.isWiped(name)
+    (await processes.state(name)).state === 'gone' && processes.isWiped(name)
   const empty = await Promise.all(names.map(isEmpty))
   return names.filter((name, nth) => lacking.has(name) || empty[nth])
 }

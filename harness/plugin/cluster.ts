@@ -1,4 +1,5 @@
 /** A running cluster, as clients and faults see it. */
+import type { Capability } from './capabilities/abilities.ts'
 import type { Clocks } from './capabilities/clocks.ts'
 import type { Disks } from './capabilities/disks.ts'
 import type { Logs } from './capabilities/logs.ts'
@@ -46,3 +47,6 @@ export interface Cluster {
   /** Returns once the system is ready, as far as it can tell. @throws after `deadlineMs`, with the reason */
   awaitReady?(deadlineMs: number, signal: AbortSignal): Promise<void>
 }
+
+/** A cluster that certainly has these capabilities, such as `ClusterWith<'disks' | 'processes'>`. */
+export type ClusterWith<C extends Capability> = Cluster & Required<Pick<Cluster, C>>

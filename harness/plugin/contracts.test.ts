@@ -2,8 +2,11 @@
 import { expect, test } from 'vitest'
 import {
   type CiOptions,
+  type ClusterWith,
+  defineFault,
   defineSystem,
   defineWorkload,
+  type Fault,
   type OpenClient,
   type SetCall,
   type System,
@@ -13,6 +16,9 @@ declare const openSet: OpenClient<SetCall>
 declare const system: System
 
 const withClients = (clients: System['clients']): System => ({ ...system, clients })
+
+declare const fault: Fault
+const restart = (cluster: ClusterWith<'processes'>) => cluster.processes.start([])
 
 const configure = (options: CiOptions): CiOptions => options
 
@@ -63,6 +69,18 @@ const mistakes = [
       claims: ({ wait }) => ({ set: { model: 'eventual', says: wait } }),
     }),
   () =>
+    defineFault({
+      ...fault,
+      needs: ['volume'],
+      heal: async (cluster) => {
+        await cluster.disks.release()
+        // @ts-expect-error a capability that `needs` does not ask for
+        await cluster.processes.start([])
+      },
+    }),
+  // @ts-expect-error a helper that uses more than `needs` asks for
+  () => defineFault({ ...fault, needs: ['volume'], heal: restart }),
+  () =>
     defineWorkload({
       summary: 'adds',
       // @ts-expect-error a data type that does not exist
@@ -82,4 +100,4 @@ const mistakes = [
     }),
 ]
 
-test('the compiler has read this file', () => expect(mistakes).toHaveLength(11))
+test('the compiler has read this file', () => expect(mistakes).toHaveLength(13))

@@ -1,8 +1,8 @@
 /** Faults: how they are planned, injected, verified and healed. */
 import type { z } from 'zod'
 import type { Evidence, Json } from '../../checkers/shared/fault-events.ts'
-import type { Ability } from './capabilities/abilities.ts'
-import type { Cluster } from './cluster.ts'
+import type { Ability, CapabilityFor } from './capabilities/abilities.ts'
+import type { Cluster, ClusterWith } from './cluster.ts'
 import type { Random } from './random.ts'
 import type { Topology } from './topology.ts'
 
@@ -68,4 +68,22 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   heal(cluster: Cluster): Promise<void>
   /** Whether the fault is gone. */
   healed(cluster: Cluster, injection: Injection<D>): Promise<Evidence>
+}
+
+/** The cluster that a fault with these `needs` receives. */
+export type ClusterFor<A extends Ability> = ClusterWith<CapabilityFor<A>>
+
+/**
+ * A fault as its author writes it for `defineFault`. Its cluster has the capabilities for the abilities in `needs`.
+ * Those for `needsFor` stay optional, because only some plans have them.
+ */
+export interface FaultDeclaration<P extends Json, D extends Json, A extends Ability>
+  extends Omit<Fault<P, D>, 'needs' | 'deadlineMs' | 'inject' | 'observe' | 'heal' | 'healed'> {
+  readonly needs: readonly A[]
+  // These are properties, because the compiler checks the parameters of methods less strictly.
+  readonly deadlineMs?: (cluster: ClusterFor<NoInfer<A>>) => number
+  readonly inject: (cluster: ClusterFor<NoInfer<A>>, plan: P) => Promise<Injection<D>>
+  readonly observe: (cluster: ClusterFor<NoInfer<A>>, injection: Injection<D>) => Promise<Evidence>
+  readonly heal: (cluster: ClusterFor<NoInfer<A>>) => Promise<void>
+  readonly healed: (cluster: ClusterFor<NoInfer<A>>, injection: Injection<D>) => Promise<Evidence>
 }

@@ -3,11 +3,12 @@
  * system itself where it can tell the time.
  */
 import { z } from 'zod'
+import type { FaultDeclaration } from '../../harness/index.ts'
 import {
   type ClockReading,
   type ClockScope,
   type ClockStatement,
-  type Cluster,
+  type ClusterWith,
   type Evidence,
   type Fault,
   type Json,
@@ -51,7 +52,10 @@ type SkewRecord = Skew & { readonly [field: string]: Json }
 type Done<S extends SkewRecord> = S & { readonly skewed: SkewedProcesses }
 
 interface ClockFault<P extends ClockPlan, S extends SkewRecord>
-  extends Pick<Fault<P, Done<S>>, 'summary' | 'schema' | 'evidence' | 'plan' | 'observe'> {
+  extends Pick<
+    FaultDeclaration<P, Done<S>, 'clock'>,
+    'summary' | 'schema' | 'evidence' | 'plan' | 'observe'
+  > {
   readonly kind: S['kind']
   skew(plan: P): S
 }
@@ -62,20 +66,20 @@ export const defineClockFault = <P extends ClockPlan, S extends SkewRecord>({
   skew,
   ...fault
 }: ClockFault<P, S>): Fault<P, Done<S>> =>
-  defineNodeFault<P, Done<S>>({
+  defineNodeFault<P, 'clock', Done<S>>({
     ...fault,
     needs: ['clock'],
     acts: 'clock',
     async inject(cluster, nodes, plan) {
-      await cluster.clocks!.set(nodes, skew(plan), plan)
-      const readings = await cluster.clocks!.read(nodes)
+      await cluster.clocks.set(nodes, skew(plan), plan)
+      const readings = await cluster.clocks.read(nodes)
       const skewed = nodes.map((node) => [
         node,
         readings[node]!.filter(({ isSkewed }) => isSkewed).length,
       ])
       return { ...skew(plan), skewed: Object.fromEntries(skewed) }
     },
-    heal: (cluster) => cluster.clocks!.clear(kind),
+    heal: (cluster) => cluster.clocks.clear(kind),
     healed: (cluster, { targets }) => checkClocks(cluster, targets),
   })
 
@@ -85,12 +89,12 @@ export const defineClockFault = <P extends ClockPlan, S extends SkewRecord>({
  * @param isMoving clocks move too fast to be compared with what the system said a moment ago
  */
 export const checkClocks = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'clocks'>,
   nodes: readonly string[],
   skewed: SkewedProcesses = {},
   isMoving = false,
 ): Promise<Evidence> => {
-  const readings = await cluster.clocks!.read(nodes)
+  const readings = await cluster.clocks.read(nodes)
   const checks = await Promise.all(
     nodes.map(async (node) => {
       const statement = isMoving ? undefined : await askTime(cluster, node)
@@ -136,12 +140,15 @@ const checkNode = (
 const signed = (ms: number): string => `${ms < 0 ? '' : '+'}${Number(ms.toFixed(1))}`
 
 /** What the system says of its time; one that tells it in whole seconds is asked until that is precise enough. */
-const askTime = async (cluster: Cluster, node: string): Promise<ClockStatement | undefined> => {
+const askTime = async (
+  cluster: ClusterWith<'clocks'>,
+  node: string,
+): Promise<ClockStatement | undefined> => {
   const deadline = cluster.uptimeMs() + ASK_MS
   let from = -Infinity
   let to = Infinity
   do {
-    const statement = await cluster.clocks!.ask(node)
+    const statement = await cluster.clocks.ask(node)
     if (statement === undefined) return undefined
     from = Math.max(from, statement.offsetMs - statement.withinMs)
     to = Math.min(to, statement.offsetMs + statement.withinMs)

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '../../harness/index.ts'
+import type { ClusterWith } from '../../harness/index.ts'
 import { testCluster, testTopology } from '../../harness/testing/faults.ts'
 import { findFilesToDamage, fingerprint, refuseDamage, resolveDamageTargets } from './damage.ts'
 
@@ -28,21 +28,17 @@ describe('damage is refused', () => {
     expect(refuseDamage({ targets: 'all', force: true }, testTopology(5))).toBeUndefined()
   })
   test('also when it turns out at the moment', async () => {
+    const cluster = testCluster(3) as ClusterWith<'disks' | 'processes'>
     const plan = { targets: ['n1', 'n2'], glob: '*', seed: 1 }
-    await expect(resolveDamageTargets(testCluster(3), plan)).rejects.toThrow(
-      'would damage 2 of 3 nodes',
-    )
-    expect(await resolveDamageTargets(testCluster(3), { ...plan, force: true })).toEqual([
-      'n1',
-      'n2',
-    ])
+    await expect(resolveDamageTargets(cluster, plan)).rejects.toThrow('would damage 2 of 3 nodes')
+    expect(await resolveDamageTargets(cluster, { ...plan, force: true })).toEqual(['n1', 'n2'])
   })
 })
 
 test('a glob that matches nothing names what there is', async () => {
   const list = async (_: string, glob: string) =>
     glob === '**/*' ? [{ path: 'wal/0.wal', bytes: 8 }] : []
-  const cluster = { ...testCluster(3), disks: { list } } as unknown as Cluster
+  const cluster = { ...testCluster(3), disks: { list } } as unknown as ClusterWith<'disks'>
   await expect(findFilesToDamage(cluster, 'n1', '*.db')).rejects.toThrow(
     'no file with content matches "*.db" in the data folder of n1: it has 1 files, such as wal/0.wal',
   )

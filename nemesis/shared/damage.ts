@@ -11,10 +11,11 @@
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
 import {
-  type Cluster,
+  type ClusterWith,
   type DataEdit,
   type DataFile,
   type Disks,
+  defineFault,
   type Evidence,
   type Fault,
   type Injection,
@@ -64,7 +65,11 @@ interface DamageFault<P extends DamagePlan>
   /** Draws what a plan has besides the common fields. */
   draw(random: Random): Omit<P, keyof DamagePlan>
   /** Damages files of one node. */
-  damage(cluster: Cluster, node: string, plan: P): Promise<readonly Damage[]>
+  damage(
+    cluster: ClusterWith<'disks' | 'processes'>,
+    node: string,
+    plan: P,
+  ): Promise<readonly Damage[]>
 }
 
 /** A fault that damages data files. */
@@ -72,35 +77,36 @@ export const defineDamageFault = <P extends DamagePlan>({
   draw,
   damage,
   ...fault
-}: DamageFault<P>): Fault<P, DamageDone> => ({
-  ...fault,
-  unknownNodes: (plan, topology) => unknownTargets(plan.targets, topology),
-  refuses: refuseDamage,
-  needs: ['files', 'processes'],
-  plan: (topology, random) =>
-    ({
-      targets: planDamageTargets(topology),
-      glob: '**/*',
-      seed: random.int(0, 2 ** 31 - 1),
-      ...draw(random),
-      ...(random.int(0, 1) === 1 ? { killFirst: true } : {}),
-    }) as unknown as P,
-  async inject(cluster, plan) {
-    const targets = await resolveDamageTargets(cluster, plan)
-    const damaged = await Promise.all(targets.map((name) => damage(cluster, name, plan)))
-    return { targets, done: { killed: plan.killFirst === true, damage: damaged.flat() } }
-  },
-  async observe(_, { done: { damage } }) {
-    const took = damage.filter((one) => one.took).length
-    const files = new Set(damage.map(({ node, path }) => `${node}:${path}`)).size
-    return {
-      held: damage.length > 0 && took === damage.length,
-      summary: `${took} of ${damage.length} damaged places in ${files} files were verified`,
-    }
-  },
-  heal: healDamage,
-  healed: checkDamageHealed,
-})
+}: DamageFault<P>): Fault<P, DamageDone> =>
+  defineFault<P, DamageDone, 'files' | 'processes'>({
+    ...fault,
+    unknownNodes: (plan, topology) => unknownTargets(plan.targets, topology),
+    refuses: refuseDamage,
+    needs: ['files', 'processes'],
+    plan: (topology, random) =>
+      ({
+        targets: planDamageTargets(topology),
+        glob: '**/*',
+        seed: random.int(0, 2 ** 31 - 1),
+        ...draw(random),
+        ...(random.int(0, 1) === 1 ? { killFirst: true } : {}),
+      }) as unknown as P,
+    async inject(cluster, plan) {
+      const targets = await resolveDamageTargets(cluster, plan)
+      const damaged = await Promise.all(targets.map((name) => damage(cluster, name, plan)))
+      return { targets, done: { killed: plan.killFirst === true, damage: damaged.flat() } }
+    },
+    async observe(_, { done: { damage } }) {
+      const took = damage.filter((one) => one.took).length
+      const files = new Set(damage.map(({ node, path }) => `${node}:${path}`)).size
+      return {
+        held: damage.length > 0 && took === damage.length,
+        summary: `${took} of ${damage.length} damaged places in ${files} files were verified`,
+      }
+    },
+    heal: healDamage,
+    healed: checkDamageHealed,
+  })
 
 /** Generated plans always hit the last node that serves clients. */
 export const planDamageTargets = ({ members }: Topology): Targets => [
@@ -136,7 +142,7 @@ const repairs = new WeakMap<Disks, Promise<void>>()
 
 /** The nodes that a plan means, killed where it says so. @throws Error when they are too many */
 export const resolveDamageTargets = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'disks' | 'processes'>,
   { targets, killFirst, force }: Pick<DamagePlan, 'targets' | 'killFirst' | 'force'>,
 ): Promise<readonly string[]> => {
   const nodes = await resolveTargets(cluster, targets)
@@ -146,24 +152,24 @@ export const resolveDamageTargets = async (
   )
   if (refusal !== undefined) throw new Error(refusal)
   // A node that is being repaired has no files to damage.
-  await repairs.get(cluster.disks!)?.catch(() => {})
-  if (killFirst === true) await cluster.processes!.kill(nodes)
+  await repairs.get(cluster.disks)?.catch(() => {})
+  if (killFirst === true) await cluster.processes.kill(nodes)
   return nodes
 }
 
 /** The files that match and are not empty. @throws Error when there are none */
 export const findFilesToDamage = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'disks'>,
   node: string,
   glob: string,
 ): Promise<readonly DataFile[]> => {
-  let all = await cluster.disks!.list(node, '**/*')
+  let all = await cluster.disks.list(node, '**/*')
   // A node that has just started empty has no files yet.
   for (let tries = 0; all.length === 0 && tries < 20; tries++) {
     await cluster.sleep(100)
-    all = await cluster.disks!.list(node, '**/*')
+    all = await cluster.disks.list(node, '**/*')
   }
-  const files = (await cluster.disks!.list(node, glob)).filter(({ bytes }) => bytes > 0)
+  const files = (await cluster.disks.list(node, glob)).filter(({ bytes }) => bytes > 0)
   if (files.length > 0) return files
   const some = all.slice(0, 5).map(({ path }) => path)
   throw new Error(
@@ -185,11 +191,11 @@ interface Change extends DataEdit {
 
 /** Overwrites places. @returns the damage, without places whose file is gone meanwhile */
 export const overwritePlaces = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'disks'>,
   node: string,
   changes: readonly Change[],
 ): Promise<readonly Damage[]> => {
-  const readBack = await cluster.disks!.write(node, changes)
+  const readBack = await cluster.disks.write(node, changes)
   return changes.flatMap(({ path, at, was, content }, place): Damage[] => {
     const found = readBack[place]!
     if (found.length === 0) return []
@@ -208,19 +214,19 @@ const SLOW_START_MS = 6000
 const REPAIRS = 3
 
 /** Starts the nodes that ended, and repairs those that end again on their damaged data. */
-export const healDamage = (cluster: Cluster): Promise<void> => {
-  const disks = cluster.disks!
+export const healDamage = (cluster: ClusterWith<'disks' | 'processes'>): Promise<void> => {
+  const disks = cluster.disks
   const before = repairs.get(disks) ?? Promise.resolve()
   const repair = before.catch(() => {}).then(() => startOrRepair(cluster))
   repairs.set(disks, repair)
   return repair
 }
 
-const startOrRepair = async (cluster: Cluster): Promise<void> => {
+const startOrRepair = async (cluster: ClusterWith<'disks' | 'processes'>): Promise<void> => {
   const ended = await findGone(cluster, nodeNames(cluster))
   // A node that refuses its data at once is no failure of the healing.
-  await Promise.all(ended.map((name) => cluster.processes!.start([name]).catch(() => {})))
-  const damaged = await cluster.disks!.damaged()
+  await Promise.all(ended.map((name) => cluster.processes.start([name]).catch(() => {})))
+  const damaged = await cluster.disks.damaged()
   const started = damaged.filter((name) => ended.includes(name))
   const deadline = cluster.uptimeMs() + LIVE_MS
   while (
@@ -246,34 +252,40 @@ const runsMajority = (nodes: readonly Member[], name: string, gone: readonly str
 }
 
 /** What operators do with a broken member: delete its data and let it join as a new one. */
-const replaceData = async (cluster: Cluster, nodes: readonly string[]): Promise<void> => {
+const replaceData = async (
+  cluster: ClusterWith<'processes'>,
+  nodes: readonly string[],
+): Promise<void> => {
   for (let round = 1; ; round++) {
     try {
-      await cluster.processes!.kill(nodes)
-      await cluster.processes!.wipe(nodes)
+      await cluster.processes.kill(nodes)
+      await cluster.processes.wipe(nodes)
       break
     } catch (error) {
       if (round === REPAIRS) throw error
     }
   }
   await cluster.membership?.restore()
-  await cluster.processes!.start(nodes)
+  await cluster.processes.start(nodes)
 }
 
-const findGone = async (cluster: Cluster, nodes: readonly string[]): Promise<readonly string[]> => {
+const findGone = async (
+  cluster: ClusterWith<'processes'>,
+  nodes: readonly string[],
+): Promise<readonly string[]> => {
   const states = await readStates(cluster, nodes)
   return nodes.filter((_, place) => states[place]!.state === 'gone')
 }
 
 /** Evidence after healing: reports which damage is still there, and that no node is down for another reason. */
 export const checkDamageHealed = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'disks' | 'processes'>,
   { targets, done }: Injection<Pick<DamageDone, 'damage'>>,
 ): Promise<Evidence> => {
   const [left, dead, damaged] = await Promise.all([
     countLeft(cluster, targets, done.damage),
     findGone(cluster, targets),
-    cluster.disks!.damaged(),
+    cluster.disks.damaged(),
   ])
   const replaced = targets.filter((name) => !damaged.includes(name))
   const summary = [
@@ -291,14 +303,14 @@ export const checkDamageHealed = async (
 
 /** How many damaged places still hold what they were left with. */
 const countLeft = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'disks'>,
   nodes: readonly string[],
   damage: readonly Damage[],
 ): Promise<number> => {
   const left = await Promise.all(
     nodes.map(async (node) => {
       const own = damage.filter((one) => one.node === node)
-      const now = await cluster.disks!.read(node, own)
+      const now = await cluster.disks.read(node, own)
       return own.filter(({ is }, place) => fingerprint(now[place]!) === is)
     }),
   )

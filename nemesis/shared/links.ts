@@ -3,9 +3,11 @@
  * resolved at the injection.
  */
 import { z } from 'zod'
+import type { ClusterWith } from '../../harness/index.ts'
 import {
   CLIENTS,
   type Cluster,
+  defineFault,
   type Evidence,
   type Fault,
   type Json,
@@ -78,7 +80,7 @@ interface LinkFault<K extends Kind, P extends LinkPlan<K>>
   extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence' | 'plan' | 'weight'> {
   readonly kind: K
   /** Evidence that packets over these links, and over no others, are treated as planned. After healing there are none. */
-  check(cluster: Cluster, plan: P, shaped: readonly Link[]): Promise<Evidence>
+  check(cluster: ClusterWith<'traffic'>, plan: P, shaped: readonly Link[]): Promise<Evidence>
 }
 
 /** A fault that treats the packets of some links badly. */
@@ -86,20 +88,21 @@ export const defineLinkFault = <K extends Kind, P extends LinkPlan<K>>({
   kind,
   check,
   ...fault
-}: LinkFault<K, P>): Fault<P, P & { readonly shaped: readonly Link[] }> => ({
-  ...fault,
-  ...linkChecks,
-  needs: [kind],
-  async inject(cluster, plan) {
-    const { targets, links: shaped } = await resolveLinks(cluster, plan.links)
-    const { links: _, ...settings } = plan
-    await cluster.traffic!.shape(shaped, { kind, ...settings } as unknown as Shaping)
-    return { targets, done: { ...plan, shaped } }
-  },
-  observe: (cluster, { done }) => check(cluster, done, done.shaped),
-  heal: async (cluster) => cluster.traffic!.clear(kind),
-  healed: (cluster, { done }) => check(cluster, done, []),
-})
+}: LinkFault<K, P>): Fault<P, P & { readonly shaped: readonly Link[] }> =>
+  defineFault<P, P & { readonly shaped: readonly Link[] }, Kind>({
+    ...fault,
+    ...linkChecks,
+    needs: [kind],
+    async inject(cluster, plan) {
+      const { targets, links: shaped } = await resolveLinks(cluster, plan.links)
+      const { links: _, ...settings } = plan
+      await cluster.traffic.shape(shaped, { kind, ...settings } as unknown as Shaping)
+      return { targets, done: { ...plan, shaped } }
+    },
+    observe: (cluster, { done }) => check(cluster, done, done.shaped),
+    heal: async (cluster) => cluster.traffic.clear(kind),
+    healed: (cluster, { done }) => check(cluster, done, []),
+  })
 
 /** The links that a plan means at this moment, and the nodes that it names them by. */
 export const resolveLinks = async (

@@ -1,8 +1,7 @@
 /** What the faults that change the membership of the tested system share. */
 import {
-  type Cluster,
+  type ClusterWith,
   type Evidence,
-  type Fault,
   type Members,
   planTargets,
   type Random,
@@ -13,14 +12,14 @@ import { nodeNames } from './nodes.ts'
 
 /** Removes nodes one after the other, each followed by `next`. @throws Error where no majority would be left */
 export const removeMembers = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'membership'>,
   nodes: readonly string[],
   force: true | undefined,
   next: (name: string, before: Members) => Promise<void> = async () => {},
 ): Promise<void> => {
   for (const name of nodes) {
     let before: Members | undefined
-    await cluster.membership!.remove(name, (members) => {
+    await cluster.membership.remove(name, (members) => {
       if (force !== true && !keepsMajority(members, cluster.nodes.length, { without: name }))
         throw new Error(
           `removing ${name} would leave no majority of ${members.members.join(', ')}; "force": true removes it anyway`,
@@ -59,10 +58,10 @@ export const planRemoval = (
 
 /** Healing: the cluster's own nodes are the members again, and all that answer list them. */
 export const membershipRestored = {
-  heal: async (cluster: Cluster) => cluster.membership!.restore(),
-  async healed(cluster: Cluster): Promise<Evidence> {
+  heal: async (cluster: ClusterWith<'membership'>) => cluster.membership.restore(),
+  async healed(cluster: ClusterWith<'membership'>): Promise<Evidence> {
     const own = nodeNames(cluster)
-    const { members, pending, views } = await cluster.membership!.view()
+    const { members, pending, views } = await cluster.membership.view()
     const lists = [members, ...Object.values(views).map((view) => view.members)]
     return {
       held:
@@ -73,4 +72,4 @@ export const membershipRestored = {
       summary: `the system’s members are ${members.join(', ')}`,
     }
   },
-} satisfies Partial<Fault>
+}

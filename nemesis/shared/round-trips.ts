@@ -4,7 +4,7 @@
  */
 import {
   CLIENTS,
-  type Cluster,
+  type ClusterWith,
   type Echo,
   type EchoOptions,
   type Link,
@@ -23,7 +23,7 @@ export interface RoundTripOptions extends EchoOptions {
 
 /** Sends echo requests over the shaped links and over all others, those with clients included. */
 export const measureRoundTrips = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'traffic'>,
   shaped: readonly Link[],
   { most = Number.POSITIVE_INFINITY, ...options }: RoundTripOptions,
 ): Promise<readonly RoundTrip[]> => {
@@ -40,7 +40,7 @@ export const measureRoundTrips = async (
     ...pairs.filter(({ ways }) => ways > 0).slice(0, most),
     ...pairs.filter(({ ways }) => ways === 0).slice(0, most),
   ]
-  const echoes = await cluster.traffic!.echo(
+  const echoes = await cluster.traffic.echo(
     measured.map(({ link }) => link),
     options,
   )
@@ -52,7 +52,7 @@ export const measureRoundTrips = async (
  * another fault: those are left out.
  */
 export const compareRoundTrips = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'traffic'>,
   shaped: readonly Link[],
   options: RoundTripOptions,
 ): Promise<{ readonly within: readonly RoundTrip[]; readonly others: readonly RoundTrip[] }> => {

@@ -3,7 +3,13 @@
  * once. Healing finishes what was interrupted: all nodes run the newest version that any of them has.
  */
 import { z } from 'zod'
-import { type Cluster, type Evidence, type Fault, minorityOf } from '../../harness/index.ts'
+import {
+  type ClusterWith,
+  defineFault,
+  type Evidence,
+  type Fault,
+  minorityOf,
+} from '../../harness/index.ts'
 import { checkRunning, nodeNames, startNodes } from './nodes.ts'
 
 const GRACE_MS = 10_000
@@ -19,68 +25,70 @@ type Plan = z.infer<typeof schema>
 type Running = Readonly<Record<string, string>>
 type Done = { readonly from: Running; readonly to: Running }
 
-export const defineVersionFault = (by: 1 | -1, summary: string): Fault<Plan, Done> => ({
-  summary,
-  schema,
-  unknownNodes: () => [],
-  refuses: ({ nodes }, { members, versions }) => {
-    if (versions === undefined) return 'schism cannot change the version of this system'
-    const { steps, initial } = versions
-    const other = initial.find((version) => !steps.includes(version))
-    if (other !== undefined)
-      return `cannot start from version ${other}: choose one of ${steps.join(', ')} with --version`
-    if (listSteps(steps, initial, by).length === 1)
-      return `there is no ${by === 1 ? 'later' : 'earlier'} version: choose another one with --version`
-    return nodes === 'all' || nodes <= members.length
-      ? undefined
-      : `nodes: found ${nodes}, but the cluster has ${members.length}`
-  },
-  mostEpisodes: ({ versions }) => {
-    const { steps, initial } = versions!
-    // Healing ends a mix of versions: it takes all nodes to the newest.
-    const newest = listSteps(steps, initial, -1)[0]!
-    return Math.max(1, listSteps(steps, [newest], by).length - 1)
-  },
-  needs: ['versions', 'processes'],
-  acts: 'node',
-  evidence: 'the image of each running node has the other version',
-  plan: ({ members }, random, nth) => ({
-    order: nth === 0 ? 'rolling' : random.pick(['rolling', 'together']),
-    nodes: nth === 0 ? 'all' : random.pick(['all', 1, minorityOf(members.length)]),
-  }),
-  // Every node may take its whole time, one after the other, and so may what finishes the change.
-  deadlineMs: ({ nodes, versions }) => (nodes.length + 1) * (versions!.readyMs + GRACE_MS),
-  async inject(cluster, plan) {
-    const from = readRunning(cluster)
-    const targets = await takeStep(cluster, by, plan)
-    return { targets, done: { from, to: readRunning(cluster) } }
-  },
-  async observe(cluster, { targets, done: { from, to } }) {
-    const { held, summary } = await checkRunning(cluster, { targets })
-    const changed = targets.filter((name) => to[name] !== from[name]).length
-    return {
-      held: held && changed > 0,
-      summary: `${describe(from)} became ${describe(to)}; ${summary}`,
-    }
-  },
-  async heal(cluster) {
-    await startNodes(cluster)
-    while (isMixed(cluster)) await takeStep(cluster, 1, { order: 'rolling', nodes: 'all' })
-  },
-  async healed(cluster): Promise<Evidence> {
-    const { held, summary } = await checkRunning(cluster, { targets: nodeNames(cluster) })
-    const running = readRunning(cluster)
-    return {
-      held: held && !isMixed(cluster),
-      summary: `all nodes run ${describe(running)}; ${summary}`,
-    }
-  },
-})
+export const defineVersionFault = (by: 1 | -1, summary: string): Fault<Plan, Done> =>
+  defineFault({
+    summary,
+    schema,
+    unknownNodes: () => [],
+    refuses: ({ nodes }, { members, versions }) => {
+      if (versions === undefined) return 'schism cannot change the version of this system'
+      const { steps, initial } = versions
+      const other = initial.find((version) => !steps.includes(version))
+      if (other !== undefined)
+        return `cannot start from version ${other}: choose one of ${steps.join(', ')} with --version`
+      if (listSteps(steps, initial, by).length === 1)
+        return `there is no ${by === 1 ? 'later' : 'earlier'} version: choose another one with --version`
+      return nodes === 'all' || nodes <= members.length
+        ? undefined
+        : `nodes: found ${nodes}, but the cluster has ${members.length}`
+    },
+    mostEpisodes: ({ versions }) => {
+      const { steps, initial } = versions!
+      // Healing ends a mix of versions: it takes all nodes to the newest.
+      const newest = listSteps(steps, initial, -1)[0]!
+      return Math.max(1, listSteps(steps, [newest], by).length - 1)
+    },
+    needs: ['versions', 'processes'],
+    acts: 'node',
+    evidence: 'the image of each running node has the other version',
+    plan: ({ members }, random, nth) => ({
+      order: nth === 0 ? 'rolling' : random.pick(['rolling', 'together']),
+      nodes: nth === 0 ? 'all' : random.pick(['all', 1, minorityOf(members.length)]),
+    }),
+    // Every node may take its whole time, one after the other, and so may what finishes the change.
+    deadlineMs: ({ nodes, versions }) => (nodes.length + 1) * (versions.readyMs + GRACE_MS),
+    async inject(cluster, plan) {
+      const from = readRunning(cluster)
+      const targets = await takeStep(cluster, by, plan)
+      return { targets, done: { from, to: readRunning(cluster) } }
+    },
+    async observe(cluster, { targets, done: { from, to } }) {
+      const { held, summary } = await checkRunning(cluster, { targets })
+      const changed = targets.filter((name) => to[name] !== from[name]).length
+      return {
+        held: held && changed > 0,
+        summary: `${describe(from)} became ${describe(to)}; ${summary}`,
+      }
+    },
+    async heal(cluster) {
+      await startNodes(cluster)
+      while (isMixed(cluster)) await takeStep(cluster, 1, { order: 'rolling', nodes: 'all' })
+    },
+    async healed(cluster): Promise<Evidence> {
+      const { held, summary } = await checkRunning(cluster, { targets: nodeNames(cluster) })
+      const running = readRunning(cluster)
+      return {
+        held: held && !isMixed(cluster),
+        summary: `all nodes run ${describe(running)}; ${summary}`,
+      }
+    },
+  })
 
-const readRunning = (cluster: Cluster): Running =>
-  Object.fromEntries(nodeNames(cluster).map((name) => [name, cluster.versions!.of(name)]))
+const readRunning = (cluster: ClusterWith<'versions'>): Running =>
+  Object.fromEntries(nodeNames(cluster).map((name) => [name, cluster.versions.of(name)]))
 
-const isMixed = (cluster: Cluster): boolean => new Set(Object.values(readRunning(cluster))).size > 1
+const isMixed = (cluster: ClusterWith<'versions'>): boolean =>
+  new Set(Object.values(readRunning(cluster))).size > 1
 
 /** The steps from the oldest running version upwards, or from the newest downwards. */
 const listSteps = (
@@ -94,11 +102,11 @@ const listSteps = (
 
 /** Moves the nodes that are furthest behind by one version, and returns them. */
 const takeStep = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'processes' | 'versions'>,
   by: 1 | -1,
   { order, nodes }: Plan,
 ): Promise<readonly string[]> => {
-  const { steps, of, finish } = cluster.versions!
+  const { steps, of, finish } = cluster.versions
   const [from, to] = listSteps(steps, nodeNames(cluster).map(of), by)
   if (to === undefined) return []
   const behind = nodeNames(cluster).filter((name) => of(name) === from)
@@ -109,18 +117,18 @@ const takeStep = async (
 }
 
 const changeNodes = async (
-  cluster: Cluster,
+  cluster: ClusterWith<'processes' | 'versions'>,
   nodes: readonly string[],
   version: string,
   order: Plan['order'],
 ): Promise<void> => {
   const { processes, versions } = cluster
   for (const step of order === 'rolling' ? nodes.map((name) => [name]) : [nodes]) {
-    await processes!.terminate(step, GRACE_MS)
-    await Promise.all(step.map((name) => versions!.change(name, version)))
-    await processes!.start(step)
+    await processes.terminate(step, GRACE_MS)
+    await Promise.all(step.map((name) => versions.change(name, version)))
+    await processes.start(step)
     // The next node follows when the system serves again. Another fault may keep it from that, which is no error.
-    await cluster.awaitReady?.(versions!.readyMs, new AbortController().signal).catch(() => {})
+    await cluster.awaitReady?.(versions.readyMs, new AbortController().signal).catch(() => {})
   }
 }
 

@@ -30,3 +30,23 @@ export const abilities = {
   spare: 'a spare node that can be added to the cluster',
 } as const
 export type Ability = keyof typeof abilities
+
+/** For each capability of a cluster: the abilities that a fault uses through it. */
+interface AbilitiesByCapability {
+  network: 'partition'
+  traffic: 'hold' | 'loss' | 'delay' | 'duplicate' | 'reorder' | 'corrupt' | 'rate' | 'reset'
+  processes: 'processes' | 'signals' | 'freezer'
+  clocks: 'clock'
+  disks: 'files' | 'volume' | 'disk-rate'
+  resources: 'cpu' | 'memory' | 'fds'
+  membership: 'membership' | 'spare'
+  versions: 'versions'
+}
+
+/** A field of `Cluster` through which faults act. Some kinds of cluster lack it. */
+export type Capability = keyof AbilitiesByCapability
+
+/** The capabilities of every cluster that has these abilities: `CapabilityFor<'volume'>` is `'disks'`. */
+export type CapabilityFor<A extends Ability> = {
+  [C in Capability]: [A & AbilitiesByCapability[C]] extends [never] ? never : C
+}[Capability]
