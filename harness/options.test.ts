@@ -68,7 +68,7 @@ describe('the options of a run', () => {
 
   test.each<[string, string, string]>([
     ['ops-per-key', '0', '--option ops-per-key=0: expected an integer from 1 to 1000000000'],
-    ['election-ms', '', '--option election-ms=: expected an integer from 10 to 60000 (ms)'],
+    ['election-ms', '', '--option election-ms=: expected an integer from 10 to 10000 (ms)'],
     ['values', 'many', '--option values=many: expected unique or few'],
     ['electionMs', '50', '--option electionMs: unknown; did you mean "election-ms"?'],
     ['constructor', '1', '--option constructor: unknown; known: bug, '],

@@ -37,7 +37,7 @@ export default defineWorkload({
       summary: 'pause before the final reads',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 2000,
     },
     'grace-ms': {
@@ -45,7 +45,7 @@ export default defineWorkload({
       summary: 'time for nodes to deliver a message after another node has shown it',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 1000,
     },
   },

@@ -30,7 +30,7 @@ export default defineWorkload({
       summary: 'with at-least-once: how long reads may miss an acknowledged mutation',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 500,
     },
   },

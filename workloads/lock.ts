@@ -45,7 +45,7 @@ export default defineWorkload({
       summary: 'length of the lease',
       unit: 'ms',
       min: 1,
-      max: 3_600_000,
+      max: 600_000,
       default: 2000,
     },
     'hold-ms': {
@@ -53,7 +53,7 @@ export default defineWorkload({
       summary: 'time that a client holds the lock',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 500,
       drawn: [20, 500, 1800],
     },
@@ -62,7 +62,7 @@ export default defineWorkload({
       summary: 'length of a stall of a client that holds the lock; 0: no stalls',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 0,
     },
     'stall-every': {

@@ -49,7 +49,7 @@ export const logOptions = {
     summary: 'time for reading all partitions at the end',
     unit: 'ms',
     min: 1,
-    max: 3_600_000,
+    max: 600_000,
     default: 60_000,
   },
 } as const

@@ -29,7 +29,7 @@ export default defineWorkload({
       summary: 'time for emptying the queue at the end',
       unit: 'ms',
       min: 1,
-      max: 3_600_000,
+      max: 600_000,
       default: 90_000,
     },
   },

@@ -55,7 +55,7 @@ export default defineWorkload({
         'how old a value that a read returns may be since it was overwritten; 0: linearizable',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 0,
     },
   },

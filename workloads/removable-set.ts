@@ -31,7 +31,7 @@ export default defineWorkload({
       summary: 'pause before the final reads, and then the time for replicas to converge',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 2000,
     },
   },

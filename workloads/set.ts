@@ -30,7 +30,7 @@ export default defineWorkload({
       summary: 'time for replicas to converge at the end',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 10_000,
     },
   },

@@ -95,7 +95,7 @@ export const settleOption = {
     summary: 'longest time for the nodes to converge at the end',
     unit: 'ms',
     min: 0,
-    max: 3_600_000,
+    max: 600_000,
     default: 10_000,
   },
 } as const

@@ -24,7 +24,7 @@ export const graceOption = {
   summary: 'how long work may go on after the last fault',
   unit: 'ms',
   min: 0,
-  max: 3_600_000,
+  max: 600_000,
   default: GRACE_MS,
 } as const
 

@@ -40,7 +40,7 @@ export default defineWorkload({
         'time for writes to other keys after each transaction; a node that misses many of them needs a snapshot',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 200,
     },
     compact: {
@@ -62,7 +62,8 @@ export default defineWorkload({
       summary: 'duration of one call of a watch',
       unit: 'ms',
       min: 1,
-      max: 3_600_000,
+      // A call that outlasts the operation timeout never completes, and the system would seem to hang.
+      max: 1000,
       default: 500,
     },
     'grace-ms': {
@@ -70,7 +71,7 @@ export default defineWorkload({
       summary: 'time for watches to report the last changes',
       unit: 'ms',
       min: 0,
-      max: 3_600_000,
+      max: 600_000,
       default: 10_000,
     },
   },

@@ -113,7 +113,7 @@ export const electionOption = {
   summary: 'shortest election timeout; the longest is twice as long',
   unit: 'ms',
   min: 10,
-  max: 60_000,
+  max: 10_000,
   default: 150,
   drawn: [50, 150],
 } as const satisfies Option

@@ -61,7 +61,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
       summary: 'with Raft: shortest election timeout; the longest is twice as long',
       unit: 'ms',
       min: 10,
-      max: 60_000,
+      max: 10_000,
       default: 150,
     },
   },

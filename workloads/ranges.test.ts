@@ -1,0 +1,31 @@
+/** Both ends of the range of every numeric option must give a run that works. */
+import { expect, test } from 'vitest'
+import { loadCatalog } from '../harness/catalog.ts'
+import { planRun } from '../harness/run/plan.ts'
+import { playRun } from '../harness/testing/trials.ts'
+
+const catalog = await loadCatalog()
+const simulated = [...catalog.systems].filter(([, { program }]) => program !== undefined)
+
+const extremes = [...catalog.workloads].flatMap(([workload, { client, options }]) => {
+  const able = simulated.filter(([, { clients }]) => client in clients).map(([name]) => name)
+  const system = able.includes('raft') ? 'raft' : able[0]
+  if (system === undefined) return []
+  return Object.entries(options).flatMap(([name, option]) =>
+    'min' in option
+      ? [option.min, option.max].map((value) => ({ workload, name, value, system }))
+      : [],
+  )
+})
+
+test.each(extremes)(
+  '$workload runs with $name=$value',
+  async ({ workload, name, value, system }) => {
+    const options = { [name]: String(value) }
+    const request = { system, workload, options, seed: 1, timeLimitS: 2, rate: 50 }
+    const { simulated, proofs } = await playRun(planRun({ ...request, cluster: 'sim' }, catalog))
+    expect(simulated.problems).toEqual([])
+    // Without any staleness, the workload asks for more than the file system promises.
+    if (workload !== 'files' || name !== 'stale-ms') expect(proofs).toEqual([])
+  },
+)
