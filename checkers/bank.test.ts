@@ -26,6 +26,12 @@ describe('a bank', () => {
     expect(typesOf(bank(reading(value), unlimited))).toEqual([type])
   })
 
+  test('may be allowed to show the state before it was opened, but not in the end', () => {
+    const check = bankWith({}, { staleReads: true })
+    expect(check(reading('{}', '{"a":4,"b":16}'), unlimited).valid).toBe(true)
+    expect(typesOf(check(reading('{"a":4,"b":16}', '{}'), unlimited))).toContain('missing-account')
+  })
+
   test('may be allowed to be overdrawn', () => {
     const history = reading('{"a":-1,"b":21}')
     expect(bankWith({ negative: 'allowed' })(history, unlimited).valid).toBe(true)

@@ -37,10 +37,23 @@ const options = {
   },
 } as const
 
-export const bankWith = ({ negative, total }: Chosen<typeof options>): Checker =>
+/** What a weak isolation level allows. */
+export interface Allowed {
+  /** A read may show the state before the accounts were opened, if a later one shows them. */
+  readonly staleReads?: boolean
+  /** Lost updates and read skew may change the total, and overdraw an account. */
+  readonly wrongTotals?: boolean
+}
+
+export const bankWith = (
+  { negative, total }: Chosen<typeof options>,
+  allowed: Allowed = {},
+): Checker =>
   definePerKeyChecker('bank', (history, meter) => {
     const accounts = readAccounts(history, meter)
-    const { opened, reads } = accounts
+    const { opened } = accounts
+    const reads = allowed.staleReads ? withoutEarlyStates(accounts, allowed) : accounts.reads
+    const summed = allowed.wrongTotals ? [] : reads
     const isOpened = opened.size > 0
     const all = isOpened
       ? sum([...opened.values()].map(({ balance }) => balance))
@@ -50,8 +63,8 @@ export const bankWith = ({ negative, total }: Chosen<typeof options>): Checker =
       'unexpected-key': reads.flatMap((read) => findUnexpectedAccounts(accounts, read)),
       'missing-account': reads.flatMap((read) => findMissingAccounts(accounts, read)),
       'nil-balance': reads.flatMap((read) => findNilBalances(accounts, read)),
-      'wrong-total': reads.flatMap((read) => findWrongTotal(read, expected(read))),
-      'negative-value': negative === 'allowed' ? [] : reads.flatMap(findNegativeBalances),
+      'wrong-total': summed.flatMap((read) => findWrongTotal(read, expected(read))),
+      'negative-value': negative === 'allowed' ? [] : summed.flatMap(findNegativeBalances),
     }
     const anomalies = Object.entries(wrong).map(([type, some]) =>
       formatWorstRead(history, type, some, reads.length),
@@ -70,7 +83,7 @@ export const bank: Checker = bankWith({})
 export default {
   summary: 'transfers between accounts: every read must show the same total',
   check: bank,
-  configurable: defineOptions(options, bankWith),
+  configurable: defineOptions(options, (chosen) => bankWith(chosen)),
 } satisfies CheckerPlugin
 
 /** A read that is wrong, the words for it, and how wrong it is. */
@@ -78,6 +91,18 @@ interface WrongRead {
   readonly read: Read
   readonly words: string
   readonly badness: number
+}
+
+/** Leaves out the reads that lack the accounts although a later read shows them. Read skew may show only some. */
+const withoutEarlyStates = (
+  { reads, opened }: Accounts,
+  { wrongTotals }: Allowed,
+): readonly Read[] => {
+  const needed = wrongTotals ? opened.size : 1
+  const showsAccounts = ({ balances }: Read): boolean =>
+    [...balances.values()].filter((balance) => balance !== null).length >= needed
+  const last = reads.findLastIndex(showsAccounts)
+  return reads.filter((read, at) => at > last || showsAccounts(read))
 }
 
 /** The total that most reads show, of several the one that was shown first. */

@@ -162,6 +162,28 @@ describe('replicas are not eventually consistent when', () => {
   })
 })
 
+describe('in the order of sessions, a register', () => {
+  const inSessions = (...text: readonly string[]) =>
+    eventualWith({ order: 'session' })(at(...text), unlimited)
+  const [first, second] = [done('n1', 0, 'write', 1), done('n1', 1, 'write', 2)]
+
+  test('may end with the earlier of two writes whose processes did not see each other', () => {
+    expect(inSessions(...first, ...second, ...read('n1', 2, 1)).valid).toBe(true)
+  })
+
+  test('has lost a write if it ends with a value that the writer had read or written before', () => {
+    for (const before of [[...first, ...read('n1', 1, 1)], done('n1', 1, 'write', 1)])
+      expect(found(inSessions(...before, ...second, ...read('n1', 2, 1)))).toMatchObject([
+        { type: 'lost' },
+      ])
+  })
+
+  test('may end with a value that was written again', () => {
+    const again = done('n1', 1, 'write', 1)
+    expect(inSessions(...again, ...second, ...again, ...read('n1', 2, 1)).valid).toBe(true)
+  })
+})
+
 describe('it is unknown when', () => {
   const fault: EventInput = {
     ...{ process: 'nemesis', type: 'invoke', f: 'partition' },

@@ -42,7 +42,7 @@ export interface EventualOptions {
   readonly graceMs?: number | undefined
   /**
    * Whether updates that did not overlap take effect in real-time order (the default), or in `any` order, as
-   * with clocks of replicas.
+   * with clocks of replicas. `session`: a write to a register follows only what its own process had seen.
    */
   readonly order?: Order | undefined
 }

@@ -26,6 +26,20 @@ describe('predicate', () => {
     })
   })
 
+  test('a scan that finds the row of a failed insert is an aborted read', () => {
+    const judge = (outcome: string) =>
+      predicateAt('read-committed')(
+        lines(
+          '0 invoke insert@1 {"table":"a","row":2}',
+          '1 invoke scan@1',
+          '1 ok scan@1 [[2],[2]]',
+          `0 ${outcome} insert@1 {"table":"a","row":2}`,
+        ),
+        unlimited,
+      )
+    expect(['fail', 'info', 'ok'].map(judge).map(typesOf)).toEqual([['G1a'], [], []])
+  })
+
   test('many such inserts are told by two of them', () => {
     const inserts = Array.from({ length: 5 }, (_, at) => `${at} invoke insert@1`)
     const history = lines(...inserts, ...inserts.map((one) => one.replace('invoke', 'ok')))

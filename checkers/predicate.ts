@@ -2,7 +2,8 @@
  * Predicate reads (Adya's G2 with predicates; Jepsen's `adya.g2`). `insert` inserts a row for a key unless two
  * tables already have one: two successful inserts for one key missed each other's row, which no serial order
  * allows (`G2`). `scan` reads the rows of a key twice in one transaction: a difference is a `phantom`, which
- * repeatable read in the SQL standard allows and snapshot isolation does not. Anomalies that the level allows
+ * repeatable read in the SQL standard allows and snapshot isolation does not. A scan that finds the row of an
+ * insert that failed is an aborted read (`G1a`), which read committed forbids. Anomalies that the level allows
  * are only counted. O(operations · rows).
  */
 import type { Anomaly, Checker, CheckerPlugin } from './checker.ts'
@@ -53,6 +54,32 @@ const phantomsIn = (history: History, position: number, completion: number): rea
 const isScan = (value: unknown): value is readonly [readonly unknown[], readonly unknown[]] =>
   Array.isArray(value) && value.length === 2 && value.every(Array.isArray)
 
+/** Scans that found a row although every insert of it failed. Expects that `phantomsIn` has accepted the scans. */
+const findAbortedReads = (history: History): readonly Anomaly[] => {
+  const operations = [...history.operations()]
+  const nameRow = (key: unknown, row: unknown): string => JSON.stringify([key, row])
+  const failed = new Map<string, number>()
+  const inserted = new Set<string>()
+  for (const { invoke, outcome } of operations) {
+    const row = (invoke.value as { readonly row?: unknown } | null)?.row
+    if (invoke.f !== 'insert' || row === undefined) continue
+    if (outcome === 'fail') failed.set(nameRow(invoke.key, row), invoke.index)
+    else inserted.add(nameRow(invoke.key, row))
+  }
+  return operations.flatMap(({ invoke, completion, outcome }) => {
+    if (invoke.f !== 'scan' || outcome !== 'ok') return []
+    return [...new Set((completion!.value as readonly unknown[][]).flat())].flatMap((row) => {
+      const name = nameRow(invoke.key, row)
+      const insert = failed.get(name)
+      if (insert === undefined || inserted.has(name)) return []
+      const summary =
+        `operation ${invoke.index} found row ${JSON.stringify(row)} of key ${invoke.key}, ` +
+        `but its insert, operation ${insert}, failed`
+      return [{ type: 'G1a', summary, ops: [insert, invoke.index].sort((a, b) => a - b) }]
+    })
+  })
+}
+
 export const predicateAt = (level: string): Checker =>
   defineChecker('predicate', (history, meter) => {
     const { type, process, partner, f, key, index } = history.columns
@@ -86,6 +113,7 @@ export const predicateAt = (level: string): Checker =>
     const told = [
       ...(forbids(level, 'G2') ? shown : []),
       ...(forbids(level, 'G-single') ? phantoms.slice(0, most) : []),
+      ...(forbids(level, 'G1a') ? findAbortedReads(history).slice(0, most) : []),
     ]
     const done = inserts.size + scans
     return makeVerdict(told, [], stats, done === 0 ? 'no insert or scan completed' : undefined)

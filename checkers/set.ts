@@ -26,6 +26,7 @@ import type { History } from './history/history.ts'
 import { AnomalyFormatter, type Groups, listElements } from './set/anomalies.ts'
 import { type ElementFates, isLost, NEVER, traceElements } from './set/element-fates.ts'
 import { type FinalGaps, findFinalGaps } from './set/final-gaps.ts'
+import { findDisorder, type OrderRule } from './set/order.ts'
 import { defineOptions, findInitialValue } from './shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from './shared/define-checker.ts'
 import { readObservations } from './shared/fault-events.ts'
@@ -34,11 +35,17 @@ import { roundToThousandths, summarizeQuantiles } from './shared/quantiles.ts'
 export interface SetOptions {
   /** Whether every read must hold everything that was acknowledged or read before it began; false unless given. */
   readonly linearizable?: boolean
+  /** The orders that reads must respect (`set/order.ts`); none unless given. */
+  readonly order?: readonly OrderRule[]
   /** The elements before the first add, of every key or of single ones. */
   readonly beginning?: InitialValues
 }
 
-export const setWith = ({ linearizable = false, beginning = {} }: SetOptions): Checker =>
+export const setWith = ({
+  linearizable = false,
+  order = [],
+  beginning = {},
+}: SetOptions): Checker =>
   definePerKeyChecker('set', (history, meter) => {
     const initial = readInitialElements(findInitialValue(beginning, history))
     const fates = traceElements(history, linearizable, meter, initial)
@@ -56,14 +63,16 @@ export const setWith = ({ linearizable = false, beginning = {} }: SetOptions): C
         : `not read in the end: ${ending.unread.join(', ')}`
     const isUnseen = stats.attempted !== 0 && fates.known.every((at) => at === NEVER)
     const vacuous = isUnseen ? 'no element was acknowledged or seen' : undefined
+    const anomalies = [
+      formatter.formatLost(),
+      formatter.formatDivergence(ending.gaps),
+      linearizable ? formatter.formatStaleRead() : undefined,
+      formatter.formatUnexpected(),
+      formatter.formatDuplicated(),
+    ].filter((anomaly) => anomaly !== undefined)
     return makeVerdict(
-      [
-        formatter.formatLost(),
-        formatter.formatDivergence(ending.gaps),
-        linearizable ? formatter.formatStaleRead() : undefined,
-        formatter.formatUnexpected(),
-        formatter.formatDuplicated(),
-      ],
+      // A lost element also breaks the order of reads, which would only say the same again.
+      anomalies.length > 0 ? anomalies : [findDisorder(history, fates, order, meter)],
       [unjudged.length + ending.unread.length > 0 ? reason : undefined],
       stats,
       fates.reads.length === 0 ? 'the set was never read' : vacuous,
@@ -101,6 +110,7 @@ const makeStats = (history: History, fates: ElementFates, groups: Groups): Stats
   const lostAt = groups.lost
     .filter((element) => fates.acked[element]! >= 0)
     .map((element) => time[fates.acked[element]!]! / 1e9)
+  const lostUnacknowledged = groups.lost.length - lostAt.length
   const window: Stats =
     lostAt.length === 0
       ? {}
@@ -115,6 +125,7 @@ const makeStats = (history: History, fates: ElementFates, groups: Groups): Stats
     stable: stableMs.length,
     lost: groups.lost.length,
     ...window,
+    ...(lostUnacknowledged > 0 && { lostUnacknowledged }),
     divergent: groups.divergent.length,
     stale: groups.stale.length,
     unexpected: groups.unexpected.length,

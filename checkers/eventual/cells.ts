@@ -2,13 +2,14 @@
  * A cell is the smallest thing with a state of its own: an element of a set (absent or present) or a register.
  * A state may be the last one if some order of all acknowledged updates, and any of unknown outcome, ends in
  * it. With `order: 'realtime'` updates that did not overlap keep their order; with `'any'` they need not (the
- * arbitration of Burckhardt, "Principles of Eventual Consistency", 2014, ch. 5).
+ * arbitration of Burckhardt, "Principles of Eventual Consistency", 2014, ch. 5). `'session'` is between them, for
+ * registers: a write comes after the values that its own process had read or written before. For sets it is `'any'`.
  */
 import { type History, NONE } from '../history/history.ts'
 import { NEVER } from '../linearizable/part.ts'
 import type { Read, ReplicaReads } from '../shared/quiescence.ts'
 
-export type Order = 'realtime' | 'any'
+export type Order = 'realtime' | 'session' | 'any'
 
 /** The state of a cell if concurrent last reads of the replica differ. */
 export const UNSETTLED = -1
@@ -83,7 +84,7 @@ export abstract class Cells {
   possible(cell: number, state: number): boolean {
     const end = this.end[state]!
     if (end === UNWRITTEN || this.acked[cell] === NONE) return end !== UNWRITTEN
-    return this.order === 'any' ? end !== INITIAL : end >= this.acked[cell]!
+    return this.order === 'realtime' ? end >= this.acked[cell]! : end !== INITIAL
   }
 
   /** Whether an update of unknown outcome may have caused the state after the history came to rest. */

@@ -1,5 +1,6 @@
 /** Registers as cells. The last value must be one whose write no acknowledged write certainly followed. */
 import { type History, NONE } from '../history/history.ts'
+import { NEVER } from '../linearizable/part.ts'
 import { show } from '../model.ts'
 import { type Registers, registers } from '../registers/registers.ts'
 import type { Meter } from '../shared/limits.ts'
@@ -16,6 +17,8 @@ export class RegisterCells extends Cells {
   /** The version that each of `reads` returned. */
   private readonly saw: Int32Array
   private states: readonly number[] = []
+  /** With the order `session`: the versions that cannot be the last one. */
+  private readonly replaced: ReadonlyMap<number, Replacement>
 
   constructor(history: History, restsFrom: number, order: Order, meter: Meter) {
     const all = registers(history, settings)
@@ -28,6 +31,7 @@ export class RegisterCells extends Cells {
       if (installed[op] === NONE) continue
       this.noteUpdate(key[op]!, key[op]!, installed[op]!, start[op]!, end[op]!)
     }
+    this.replaced = order === 'session' ? findReplaced(all, meter) : new Map()
     const isRead = (op: number): boolean => installed[op] === NONE && observed[op] !== NONE
     const reading = Int32Array.from(indicesWhere(all.size, isRead))
     reading.sort((a, b) => end[a]! - end[b]!)
@@ -42,6 +46,15 @@ export class RegisterCells extends Cells {
       const why = first === NONE ? 'it was never written' : 'its write began only later'
       this.phantoms.push({ cell: read.key, state, read: at, why })
     })
+  }
+
+  override possible(cell: number, state: number): boolean {
+    return super.possible(cell, state) && this.findReplacement(state) === undefined
+  }
+
+  /** A value that is written more than once may have returned. */
+  private findReplacement(state: number): Replacement | undefined {
+    return this.updates[state] === 1 && state >= this.keys ? this.replaced.get(state) : undefined
   }
 
   cellsOf(key: number): readonly number[] {
@@ -84,6 +97,17 @@ export class RegisterCells extends Cells {
     const { history, all } = this
     const { partner, process } = history.columns
     const value = (version: number): string => show(all.versions.value(version))
+    const replacement = this.findReplacement(state)
+    if (replacement !== undefined) {
+      const { knew, write } = replacement
+      return {
+        type: 'lost',
+        updates: [this.first[state]!, all.start[knew]!, all.start[write]!],
+        why:
+          `process ${all.process[write]} had seen ${value(state)} before its write of ` +
+          `${value(all.installed[write]!)}, which was acknowledged at ${history.moment(all.end[write]!)}`,
+      }
+    }
     const [before, acked] = [this.last[state]!, this.acked[cell]!]
     const after =
       before === NONE
@@ -97,4 +121,32 @@ export class RegisterCells extends Cells {
         `${history.moment(partner[acked]!)} ${after}`,
     }
   }
+}
+
+/** The operations of one process, by their numbers in `Registers`: one that saw a version, and a later write. */
+interface Replacement {
+  readonly knew: number
+  readonly write: number
+}
+
+/** The versions that a process had read or written before one of its own writes was acknowledged. O(n). */
+const findReplaced = (all: Registers, meter: Meter): ReadonlyMap<number, Replacement> => {
+  const { key, process, end, observed, installed, versions } = all
+  const replaced = new Map<number, Replacement>()
+  /** By process and key: the next acknowledged write. */
+  const nextWrites = new Map<number, number>()
+  for (let op = all.size - 1; op >= 0; op--) {
+    meter.step()
+    if (end[op] === NEVER) continue
+    const session = process[op]! * versions.keys + key[op]!
+    const note = (version: number): void => {
+      const write = nextWrites.get(session)
+      if (write !== undefined && version !== NONE && version !== installed[write])
+        replaced.set(version, { knew: op, write })
+    }
+    note(installed[op]!)
+    if (installed[op] !== NONE) nextWrites.set(session, op)
+    note(observed[op]!)
+  }
+  return replaced
 }
