@@ -262,6 +262,32 @@ describe('until all agree', () => {
     expect(again.map(({ time }) => Math.floor(time / 1e8))).toEqual([0, 0, 0, 2, 2, 2, 5, 5, 5])
   })
 
+  /** Rounds of three threads that agree with each other, but lack so many updates in each round. */
+  const countRounds = async (missing: readonly number[], isLateWrong = false) => {
+    const generator = untilAgreed({
+      reads: [call('read')],
+      seen: String,
+      countMissing: Number,
+      withinNs: milliseconds(1000),
+      isLateWrong,
+    })
+    const invoke = (_: Call, __: number, nth: number) => ({
+      afterMs: 10,
+      value: missing[Math.floor(nth / 3)] ?? missing.at(-1),
+    })
+    return invocations(await simulate({ generator, invoke })).length / 3
+  }
+
+  test('replicas that agree but lack an update are read until it arrives or the time is over', async () => {
+    expect(await countRounds([2, 2, 0])).toBe(3)
+    expect(await countRounds([2])).toBe(5)
+  })
+
+  test('if updates must not be late, reads go on only while updates keep arriving', async () => {
+    expect(await countRounds([3, 2, 1, 0], true)).toBe(4)
+    expect(await countRounds([2], true)).toBe(2)
+  })
+
   test('replicas that differ for good are read until the time is over', async () => {
     expect(await reads(Number.POSITIVE_INFINITY, 700)).toHaveLength(12)
   })

@@ -1,5 +1,5 @@
-/** Repeats the final reads until all threads see the same, so that replicas have time to catch up. */
-import type { Call, HistoryEvent } from '../../checkers/history/history.ts'
+/** Final reads. They are repeated until all threads see the same and nothing is missing, because late is not lost. */
+import type { Call, HistoryEvent, Key } from '../../checkers/history/history.ts'
 import { milliseconds } from '../clock.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import { done, repeat, sequence } from './basic.ts'
@@ -50,51 +50,97 @@ export interface Agreement<C extends Call> {
   readonly reads: readonly C[]
   /** What a read saw, equal where the states are; undefined for a state that cannot be the final one. */
   readonly seen: (value: C['value']) => string | undefined
-  /** How long the threads may disagree. */
+  /** How many acknowledged updates a read lacks. Late is not lost: such a read is repeated. */
+  readonly countMissing?: (value: C['value'], key: Key | undefined) => number
+  /** The settling time: how long the threads may disagree or lack updates, ns. */
   readonly withinNs: number
+  /**
+   * The promise forbids late updates. A missing one is then a violation anyway, and reads are repeated only while
+   * updates keep arriving, to tell late ones from lost ones.
+   */
+  readonly isLateWrong?: boolean
+  /** One round of reads; default `readByAll`. */
+  readonly readRound?: (reads: readonly C[]) => Generator<C>
 }
 
 /** A text for numbers in any order. */
 export const unordered = (numbers: readonly number[]): string =>
   Float64Array.from(numbers).sort().join()
 
-/** Rounds of reads until one of them agrees about every key, or until the time is over. */
+/**
+ * Rounds of reads, until the threads agree about every key and lack no update. Each round reads the keys that the
+ * previous one left open. The last round begins after the settling time.
+ */
 export const untilAgreed = <C extends Call>(agreement: Agreement<C>): Generator<C> =>
-  new Rounds(agreement, readByAll(agreement.reads), new Map(), undefined)
+  new Rounds(agreement, {
+    reads: (agreement.readRound ?? readByAll)(agreement.reads),
+    answers: new Map(),
+    missingBefore: Number.POSITIVE_INFINITY,
+    isLast: agreement.withinNs <= 0,
+    end: undefined,
+  })
+
+/** What the reads of one key have shown in a round. */
+interface Answers {
+  /** Undefined once two reads differ. */
+  readonly state: string | undefined
+  /** The most updates that a read lacked. */
+  readonly missing: number
+}
+
+interface Round<C extends Call> {
+  readonly reads: Generator<C>
+  readonly answers: ReadonlyMap<Key | undefined, Answers>
+  /** The updates that were missing in the previous round. */
+  readonly missingBefore: number
+  readonly isLast: boolean
+  /** When the settling time is over; unknown until the first step. */
+  readonly end: number | undefined
+}
 
 class Rounds<C extends Call> implements Generator<C> {
   constructor(
     private readonly agreement: Agreement<C>,
-    private readonly round: Generator<C>,
-    /** By key: what was read first in this round, and undefined once another read saw something else. */
-    private readonly states: ReadonlyMap<unknown, string | undefined>,
-    /** When the time is over; unknown until the first question. */
-    private readonly end: number | undefined,
+    private readonly round: Round<C>,
   ) {}
 
   step(context: Context): Step<C> {
-    const { agreement, states } = this
-    const end = this.end ?? context.time + agreement.withinNs
-    const step = this.round.step(context)
+    const { agreement, round } = this
+    const end = round.end ?? context.time + agreement.withinNs
+    const step = round.reads.step(context)
     if (step.kind !== 'done')
-      return { ...step, next: new Rounds(agreement, step.next, states, end) }
+      return { ...step, next: new Rounds(agreement, { ...round, reads: step.next, end }) }
     if (context.free.length < context.threads.length)
-      return { kind: 'pending', next: new Rounds(agreement, this.round, states, end) }
-    if (context.time >= end || ![...states.values()].includes(undefined)) return { kind: 'done' }
-    const again = later(PAUSE_NS, readByAll(agreement.reads))
-    return new Rounds(agreement, again, new Map(), end).step(context)
+      return { kind: 'pending', next: new Rounds(agreement, { ...round, end }) }
+    const missing = [...round.answers.values()].reduce((sum, one) => sum + one.missing, 0)
+    const mayArrive = !agreement.isLateWrong || missing < round.missingBefore
+    const open = agreement.reads.filter(({ key }) => {
+      const answers = round.answers.get(key)
+      return answers && (answers.state === undefined || (mayArrive && answers.missing > 0))
+    })
+    if (round.isLast || open.length === 0) return { kind: 'done' }
+    return new Rounds(agreement, {
+      reads: later(PAUSE_NS, (agreement.readRound ?? readByAll)(open)),
+      answers: new Map(),
+      missingBefore: missing,
+      isLast: context.time + PAUSE_NS >= end,
+      end,
+    }).step(context)
   }
 
   update(context: Context, event: HistoryEvent<C>): Generator<C> {
-    const { agreement, end } = this
-    const round = this.round.update(context, event)
-    if (event.type !== 'ok')
-      return round === this.round ? this : new Rounds(agreement, round, this.states, end)
-    const state = agreement.seen(event.value)
-    const { key } = event
-    const known = this.states.has(key) ? this.states.get(key) : state
-    const states = new Map(this.states).set(key, known === state ? state : undefined)
-    return new Rounds(agreement, round, states, end)
+    const { agreement, round } = this
+    const reads = round.reads.update(context, event)
+    if (event.type !== 'ok' || event.process === 'nemesis')
+      return reads === round.reads ? this : new Rounds(agreement, { ...round, reads })
+    const { key, value } = event
+    const state = agreement.seen(value)
+    const known = round.answers.get(key)
+    const answers = new Map(round.answers).set(key, {
+      state: known === undefined || known.state === state ? state : undefined,
+      missing: Math.max(known?.missing ?? 0, agreement.countMissing?.(value, key) ?? 0),
+    })
+    return new Rounds(agreement, { ...round, reads, answers })
   }
 }
 
