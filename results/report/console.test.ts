@@ -25,7 +25,7 @@ describe('the first line', () => {
     [
       'of a loss',
       report(set),
-      /^VIOLATION {2}redis-sentinel lost \d+ of 3,\d+ acknowledged adds to a set \(promised: best-effort\)$/,
+      /^VIOLATION {2}redis-sentinel lost \d+ of 3,\d+ acknowledged adds to a set \(promised: best-effort; /,
     ],
     [
       'of a valid run',
@@ -113,6 +113,17 @@ test('the headline says so if only a stronger level than the promised one was br
     /the history is sequential, but not linearizable\)$/,
   )
   expect(headline('causal', 'sequential')).toMatch(/\(promised: sequential\)$/)
+})
+
+test('the headline says that the vendor documents a loss, but not an invented element', () => {
+  const headline = (type: string) =>
+    report(set, { anomalies: [{ ...set.verdict.anomalies[0]!, type }] })
+      .split('\n\n')[0]!
+      .replaceAll(/\s+/g, ' ')
+  expect(headline('lost')).toMatch(
+    /\(promised: best-effort; the vendor documents that this can happen\)$/,
+  )
+  expect(headline('unexpected')).toMatch(/\(promised: best-effort\)$/)
 })
 
 test('changes of leader are unknown where the system does not report its leader', () => {
@@ -225,20 +236,17 @@ describe('a history from elsewhere', () => {
   })
 
   test('gives its object no name that it may not have', () => {
-    const violated = (checker: string, type: string, summary: string) => {
-      const anomalies = [{ type, summary, ops: [0], checker }]
-      const checkers = { [checker]: { valid: false, stats: { lost: 1, acknowledged: 2 } } }
+    const violated = (checker: string, type: string, stats = {}) => {
+      const anomalies = [{ type, summary: '', ops: [0], checker }]
+      const checkers = {
+        [checker]: { valid: false, stats: { lost: 1, acknowledged: 2, ...stats } },
+      }
       const change = { valid: false, outcome: 'violation', anomalies, checkers } as const
       return told({ ...register.verdict, ...change }, history).split('\n')[0]
     }
-    const lost = '1 acknowledged enqueue never came out: 7'
-    expect(violated('total-queue', 'lost', lost)).toMatch(/ lost 1 of 2 acknowledged enqueues$/)
-    expect(violated('set', 'lost', '1 element that had been there is lost')).toMatch(
-      / lost 1 element$/,
-    )
-    expect(violated('linearizable', 'nonlinearizable', '')).toMatch(
-      / no order explains 1 operation$/,
-    )
+    expect(violated('total-queue', 'lost')).toMatch(/ lost 1 of 2 acknowledged enqueues$/)
+    expect(violated('set', 'lost', { lostUnacknowledged: 1 })).toMatch(/ lost 1 element$/)
+    expect(violated('linearizable', 'nonlinearizable')).toMatch(/ no order explains 1 operation$/)
     expect(violated('linearizable', 'duplicated', '')).toMatch(/ duplicated an element$/)
   })
 

@@ -42,13 +42,26 @@ export const headline = (findings: Findings): Headline => {
   }
 }
 
-/**
- * A workload may check a stronger level than the promised one, and the headline must not hide that. It does not say that the promise
- * was kept: the vendor may promise more than a level, such as no loss of acknowledged writes.
- */
-const describePromise = ({ run, verdict: { placement } }: Findings): string => {
+/** What a loss of acknowledged writes, or a lock that the vendor calls unsafe, leads to. */
+const DOCUMENTED_AT_BEST_EFFORT: ReadonlySet<string> = new Set([
+  'lost',
+  'divergence',
+  'stale-read',
+  'nonlinearizable',
+  'lost-write',
+  'lost-commit',
+  'unseen',
+  'vanished',
+  'inconsistent-offsets',
+  'two-holders',
+])
+
+/** A user's own workload may check a stronger level than the promised one, and the headline must not hide that. */
+const describePromise = ({ run, verdict: { placement, anomalies } }: Findings): string => {
   if (run === undefined) return ''
   const model = line(run.claim.model, 60)
+  if (model === 'best-effort' && DOCUMENTED_AT_BEST_EFFORT.has(anomalies[0]?.type ?? ''))
+    return ` (promised: ${model}; the vendor documents that this can happen)`
   const { strongest = '', weakestBroken = 'none' } = placement ?? {}
   return strongest.split(', ').includes(model) && weakestBroken !== 'none'
     ? ` (promised: ${model}; the history is ${model}, but not ${line(weakestBroken)})`
@@ -108,59 +121,85 @@ const describeViolation = (findings: Findings): string => {
   }
   const others = verdict.anomalies.length - 1
   const more = others === 0 ? '' : `, and ${counted(others, 'more anomaly', 'more anomalies')}`
-  // These sentences speak of one object, such as a set. The workloads `ids`, `jobs` or `sagas` have none.
-  const describe = run?.workload.endsWith('s') ? undefined : anomalySentences[anomaly.type]
-  return `${system} ${describe?.(anomaly, findings) ?? `shows ${line(anomaly.type, 60)}: ${line(anomaly.summary)}`}${more}`
+  const describe = findSubject(anomaly) && anomalySentences[anomaly.type]
+  const sentence = describe?.(anomaly, findings)
+  return `${system} ${sentence ?? `shows ${line(anomaly.type, 60)}: ${line(anomaly.summary)}`}${more}`
 }
+
+/** What a checker judges, and what an update of it is called. */
+interface Subject {
+  /** Absent: the checker judges several kinds of objects. */
+  readonly object?: string
+  readonly updates: string
+}
+
+/** The checkers whose common anomalies have a sentence of their own. */
+const subjects: Readonly<Record<string, Subject>> = {
+  set: { object: 'set', updates: 'adds' },
+  'total-queue': { object: 'queue', updates: 'enqueues' },
+  broadcast: { updates: 'messages' },
+  eventual: { updates: 'updates' },
+  linearizable: { updates: 'updates' },
+}
+
+const findSubject = ({ checker }: FoundAnomaly): Subject | undefined =>
+  Object.hasOwn(subjects, checker) ? subjects[checker] : undefined
+
+/** The objects of workloads whose checkers judge several kinds. */
+const objects: ReadonlyMap<string, string> = new Map([
+  ['register', 'register'],
+  ['read-write', 'register'],
+  ['lin-kv', 'register'],
+  ['sessions', 'register'],
+  ['removable-set', 'set'],
+])
 
 const anomalySentences: Readonly<
-  Record<string, (anomaly: FoundAnomaly, findings: Findings) => string>
+  Record<string, (anomaly: FoundAnomaly, findings: Findings) => string | undefined>
 > = {
   lost: (anomaly, findings) => describeLoss(anomaly, findings),
-  unexpected: (_, { run }) => `returned an element${ofObject(run)} that cannot have been there`,
-  stale: (_, { run }) => `showed an acknowledged element${ofObject(run)} too late`,
-  duplicated: (_, { run }) => `duplicated an element${ofObject(run)}`,
-  'stale-read': (_, { run }) => `answered a read${ofObject(run)} with a stale value`,
+  unexpected: (anomaly, { run }) =>
+    `returned an element${ofObject(anomaly, run)} that cannot have been there`,
+  stale: (anomaly, { run }) => `showed an acknowledged element${ofObject(anomaly, run)} too late`,
+  duplicated: (anomaly, { run }) => `duplicated an element${ofObject(anomaly, run)}`,
+  'stale-read': (anomaly, { run }) => `answered a read${ofObject(anomaly, run)} with a stale value`,
   nonlinearizable: (anomaly, { run }) =>
-    `is not linearizable: no order explains ${counted(anomaly.ops.length, 'operation')}${ofObject(run, 'on')}`,
+    `is not linearizable: no order explains ${counted(anomaly.ops.length, 'operation')}${ofObject(anomaly, run, 'on')}`,
 }
 
-const describeLoss = (anomaly: FoundAnomaly, { verdict, measures, run }: Findings): string => {
-  const stats = verdict.checkers[anomaly.checker]?.stats
-  const lost = typeof stats?.lost === 'number' ? stats.lost : anomaly.ops.length
-  // Only some checkers know that what was lost had been acknowledged.
-  if (!anomaly.summary.includes('acknowledged'))
-    return `lost ${counted(lost, 'element')}${ofObject(run)}`
-  const adds = measures.kinds.find(({ f }) => f === 'add')?.ok ?? 0
-  const acknowledged = typeof stats?.acknowledged === 'number' ? stats.acknowledged : adds
+/** Undefined if the checker does not count what was lost. */
+const describeLoss = (anomaly: FoundAnomaly, { verdict, run }: Findings): string | undefined => {
+  const { lost, acknowledged, lostUnacknowledged } = verdict.checkers[anomaly.checker]?.stats ?? {}
+  if (typeof lost !== 'number') return undefined
+  if (typeof acknowledged !== 'number' || lostUnacknowledged !== undefined)
+    return `lost ${counted(lost, 'element')}${ofObject(anomaly, run)}`
   const all = acknowledged < lost ? '' : ` of ${count(acknowledged)}`
-  const updates = updateNames[anomaly.checker] ?? 'updates'
-  return `lost ${count(lost)}${all} acknowledged ${updates}${ofObject(run, 'to')}`
+  return `lost ${count(lost)}${all} acknowledged ${findSubject(anomaly)!.updates}${ofObject(anomaly, run, 'to')}`
 }
 
-/** What an update is called for the object that a checker judges. */
-const updateNames: Readonly<Record<string, string>> = {
-  set: 'adds',
-  'total-queue': 'enqueues',
-  broadcast: 'messages',
-}
-
-/** ` of a register`; empty for a history from another tool, whose object is unknown. */
-const ofObject = (run: RunRecord | undefined, preposition = 'of'): string => {
-  if (run === undefined) return ''
-  const object = run.workload === 'read-write' ? 'register' : line(run.workload, 60)
-  return ` ${preposition} ${/^[aeiou]/.test(object) ? 'an' : 'a'} ${object}`
+/** ` of a register`; empty if the object is unknown, as in a history from another tool. */
+const ofObject = (
+  anomaly: FoundAnomaly,
+  run: RunRecord | undefined,
+  preposition = 'of',
+): string => {
+  const object = run && (findSubject(anomaly)?.object ?? objects.get(run.workload))
+  return object === undefined ? '' : ` ${preposition} a ${object}`
 }
 
 const describeValid = (findings: Findings): string => {
-  const { measures, events, verdict } = findings
+  const { run, measures, events, verdict } = findings
   const installed = events.faults.filter((fault) => fault.installed).length
   const changes = events.leaderChanges.length
   const through = [
     ...(knowsFaults(findings) ? [counted(installed, 'fault')] : []),
     ...(changes === 0 ? [] : [counted(changes, 'leader change')]),
   ]
-  const kept = passedCheckers(verdict).map((name) => meanings[name] ?? `${line(name, 60)} passed`)
+  const kept = passedCheckers(verdict).map((name) =>
+    run !== undefined && ISOLATION_CHECKERS.includes(name)
+      ? `no violation of ${line(run.claim.model, 60)}`
+      : (meanings[name] ?? `${line(name, 60)} passed`),
+  )
   return (
     `${subject(findings)}: ${listed(kept) || 'no checker judged it'} over ` +
     counted(measures.operations, 'operation') +
@@ -168,11 +207,16 @@ const describeValid = (findings: Findings): string => {
   )
 }
 
+/** The checkers that judge the promised isolation level, and may pass anomalies that it allows. */
+const ISOLATION_CHECKERS = ['list-append', 'rw-register', 'bank', 'predicate']
+
 /** What it means that a checker passed. */
 const meanings: Readonly<Record<string, string>> = {
   linearizable: 'linearizable',
   sequential: 'sequential',
   causal: 'causal',
+  eventual: 'converged',
+  'linearizable-writes': 'linearizable writes',
   set: 'nothing was lost',
   progress: 'making progress',
 }

@@ -184,7 +184,8 @@ const sampleVerdict = (workload: 'set' | 'register', history: History): VerdictR
     ops: [...gone.slice(0, 8), ...gone.slice(-1)],
   }
   const broken = gone.length > 0 && gone.length < 10_000
-  const stats = broken ? { lost: gone.length - 1 } : {}
+  const acknowledged = [...history].filter(({ type, f }) => type === 'ok' && f === 'add').length
+  const stats = broken ? { lost: gone.length - 1, acknowledged } : {}
   return {
     version: 1,
     input: '/tmp/run',
