@@ -12,7 +12,8 @@ import { pathInPackage } from '../harness/version.ts'
 import { readRun } from '../results/read-run.ts'
 import { median, table } from './measure.ts'
 
-const ETCD = 'test etcd --cluster vm --nodes 3 -w register -o reads=serializable --seed 1'
+const ETCD =
+  'test etcd --cluster vm --nodes 3 -w register -o reads=serializable --promise linearizable --seed 1'
 
 await withTempFolder(async (folder) => {
   const store = join(folder, 'runs')

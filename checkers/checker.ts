@@ -59,7 +59,11 @@ export const unknownCodes = [
 ] as const
 export type UnknownCode = (typeof unknownCodes)[number]
 
-export type Verdict = { readonly stats?: Stats } & (
+export type Verdict = {
+  readonly stats?: Stats
+  /** Remarks that do not change the result, such as "12 write skews, allowed at snapshot isolation". */
+  readonly notes?: readonly string[]
+} & (
   | { readonly valid: true }
   | { readonly valid: false; readonly anomalies: readonly [Anomaly, ...Anomaly[]] }
   | {

@@ -1,15 +1,14 @@
 /**
  * Write skew (Berenson et al., SIGMOD 1995; A5B, Adya's G2-item): two transactions each read what the other one
  * writes before it is written, and write something else. Snapshot isolation allows it, serializability does
- * not; at levels that allow it, it is only counted. For histories in which every key is written at most once,
+ * not. For histories in which every key is written at most once,
  * from nil: a transaction that reads nil precedes the writer. O(micro-operations).
  */
-import type { Anomaly, Checker, CheckerPlugin } from './checker.ts'
+import type { Anomaly, CheckerPlugin } from './checker.ts'
 import { defineChecker, makeVerdict } from './shared/define-checker.ts'
 import { type Accesses, accesses, unread, writtenOnce } from './transactions/accesses.ts'
 import { NULL_CODE, type Transactions, transactionsOf } from './transactions/columns.ts'
 import { formatKey, indexesOf, operation } from './transactions/describe.ts'
-import { forbids } from './transactions/lattice.ts'
 
 const most = 10
 
@@ -59,21 +58,16 @@ const describeSkew = (transactions: Transactions, { one, other, written, read }:
   }
 }
 
-export const writeSkewAt = (level: string): Checker =>
-  defineChecker('write-skew', (history, meter) => {
-    const transactions = transactionsOf(history, 'rw-register')
-    const { writer, doubt } = writtenOnce(transactions)
-    const all = [...accesses(transactions)]
-    meter.poll()
-    const skews = doubt === undefined ? skewsIn(transactions, writer, all) : []
-    const pairs = { transactions: transactions.size, 'write-skew': skews.length }
-    const told = forbids(level, 'G2-item') ? skews : []
-    const shown = told.slice(0, most).map((skew) => describeSkew(transactions, skew))
-    return makeVerdict(shown, [doubt], pairs, unread(transactions))
-  })
-
-/** A checker that allows none. */
-export const writeSkew = writeSkewAt('serializable')
+export const writeSkew = defineChecker('write-skew', (history, meter) => {
+  const transactions = transactionsOf(history, 'rw-register')
+  const { writer, doubt } = writtenOnce(transactions)
+  const all = [...accesses(transactions)]
+  meter.poll()
+  const skews = doubt === undefined ? skewsIn(transactions, writer, all) : []
+  const pairs = { transactions: transactions.size, 'write-skew': skews.length }
+  const shown = skews.slice(0, most).map((skew) => describeSkew(transactions, skew))
+  return makeVerdict(shown, [doubt], pairs, unread(transactions))
+})
 
 export default {
   summary: 'no write skew between pairs of transactions',

@@ -17,8 +17,8 @@ export const defineSystem = <const O extends Options>(
   system: System<NoInfer<O>> & { readonly options: O },
 ): System => system as unknown as System
 
-export const defineWorkload = <T extends DataType, const O extends Options>(
-  workload: Workload<T, O, DataTypes[T]>,
+export const defineWorkload = <T extends DataType, const O extends Options, L extends string>(
+  workload: Workload<T, O, DataTypes[T], L>,
 ): Workload => workload as unknown as Workload
 
 /**

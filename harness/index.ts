@@ -5,6 +5,12 @@
 export type { Checker } from '../checkers/checker.ts'
 export type { Call, Key } from '../checkers/history/history.ts'
 export type { Evidence, Json } from '../checkers/shared/fault-events.ts'
+export {
+  atLeast,
+  type ConsistencyModel,
+  type IsolationLevel,
+  implies,
+} from '../checkers/shared/promises.ts'
 export type { PlannedEpisode, Schedule, Trigger } from '../results/schedule.ts'
 export type { CiOptions } from './ci/config.ts'
 export { monotonicMs } from './clock.ts'
@@ -24,7 +30,6 @@ export type * from './plugin/capabilities/resources.ts'
 export * from './plugin/capabilities/traffic.ts'
 export type * from './plugin/client.ts'
 export type * from './plugin/cluster.ts'
-export type * from './plugin/consistency.ts'
 export type * from './plugin/container.ts'
 export type * from './plugin/data-types.ts'
 export type * from './plugin/fault.ts'

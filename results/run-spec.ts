@@ -77,6 +77,12 @@ export const runParameters = {
     alias: 'w',
     usually: 'the first one that the system supports',
   },
+  promise: {
+    given: z.string(),
+    stored: z.string().exactOptional(),
+    about: 'guarantee to check, such as linearizable, snapshot-isolation or eventual',
+    usually: "the vendor's; for your own system, linearizable",
+  },
   template: {
     given: z.string(),
     stored: z.string().exactOptional(),

@@ -38,8 +38,8 @@ export const runRecord = z.object({
   machine: machinePlan.exactOptional(),
   nodes: z.number().int(),
   members: z.array(z.object({ name: z.string(), role: z.string(), serves: z.boolean() })),
-  /** What the system's makers claim for the data type driven. */
-  claim: z.object({ model: z.string(), says: z.string() }),
+  /** The promise that is judged: the vendor's claim for the data type, or `promise`. */
+  claim: z.object({ model: z.string(), withoutLoss: z.string().exactOptional(), says: z.string() }),
   /** How soon after the last fault the system must serve again; absent: the system promises nothing. */
   progress: z.object({ withinMs: z.number().positive() }).optional(),
   /** Versions and machine: schism, node, engine, kernel, cpus, image and its digest, … */

@@ -13,7 +13,7 @@ import {
   type OptionDeclarations,
 } from '../checkers/options.ts'
 import { type Catalog, loadCatalog } from '../harness/catalog.ts'
-import { supportedWorkloads } from '../harness/run/plan.ts'
+import { listWorkloadsWithClient } from '../harness/run/choose-workload.ts'
 import {
   entryName,
   optionName,
@@ -24,6 +24,7 @@ import {
 import { commandsText, jsonSchema, jsonText } from './json-docs.ts'
 import { describeKnownBugs } from './known-bugs.ts'
 import { formatTable } from './markdown.ts'
+import { describePromises } from './promise-table.ts'
 import { describeReferences } from './track-record.ts'
 
 const folder = join(import.meta.dirname, '..', 'docs')
@@ -48,7 +49,7 @@ const describePlugIns = (catalog: Catalog): string => {
           `\`${name}\``,
           system.version,
           system.summary,
-          supportedWorkloads(system, catalog).join(', '),
+          listWorkloadsWithClient(system, catalog).join(', '),
         ],
       ]),
     ),
@@ -161,6 +162,7 @@ const describeParameters = (): string =>
 const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
   'plug-ins.md': describePlugIns,
   'ci.md': describeParameters,
+  'promises.md': describePromises,
   'faults.md': describeFaults,
   'schedules.md': describeTemplates,
   'reference-systems.md': describeReferences,

@@ -3,7 +3,7 @@
  * total (Jepsen's `bank`). Transfers are what applications do, and read skew or a lost update shows as a sum that is wrong.
  */
 
-import { bank } from '../checkers/bank.ts'
+import { bankWith } from '../checkers/bank.ts'
 import { stats } from '../checkers/stats.ts'
 import {
   iterateRandomly,
@@ -15,6 +15,7 @@ import {
   untilOk,
 } from '../harness/generators/index.ts'
 import { type BankCall, defineWorkload } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 const read: BankCall = { f: 'read', value: null }
 
@@ -22,6 +23,7 @@ export default defineWorkload({
   summary: 'transfers between accounts: does every read show the same total?',
   client: 'bank',
   safe: ['read'],
+  promises: promiseTable.bank,
   options: {
     accounts: {
       type: 'integer',
@@ -46,7 +48,7 @@ export default defineWorkload({
       default: 5,
     },
   },
-  plan({ random, options }) {
+  plan({ random, options, level }) {
     const accounts = Array.from({ length: options.accounts }, (_, n) => `a${n + 1}`)
     const balance = options.balance
     const open: BankCall = {
@@ -54,6 +56,13 @@ export default defineWorkload({
       value: Object.fromEntries(accounts.map((account) => [account, balance])),
     }
     const most = options['max-transfer']
+    const bank = bankWith(
+      {},
+      {
+        staleReads: level !== 'strong-snapshot-isolation',
+        wrongTotals: level === 'read-uncommitted',
+      },
+    )
     return {
       generator: phases(
         untilOk(repeat(open)),

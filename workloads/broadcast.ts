@@ -17,6 +17,7 @@ import {
   stream,
 } from '../harness/generators/index.ts'
 import { type BroadcastCall, type Checker, defineWorkload } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 /** One call of so many is a read. */
 const READS = 12
@@ -25,6 +26,7 @@ export default defineWorkload({
   summary: 'broadcast: does every node deliver every message once, in the promised order?',
   client: 'broadcast',
   safe: ['read'],
+  promises: promiseTable.finalState,
   options: {
     promise: {
       type: 'choice',

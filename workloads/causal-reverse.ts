@@ -7,12 +7,15 @@ import { causalReverse } from '../checkers/causal-reverse.ts'
 import { stats } from '../checkers/stats.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { checkProvoked } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary:
     'keys written one after another: does any read miss an earlier write but see a later one?',
   client: 'rw-register',
   safe: [],
+  promises: promiseTable['causal-reverse'],
   options: {
     window: {
       type: 'integer',
@@ -22,7 +25,8 @@ export default defineWorkload({
       default: 10,
     },
   },
-  plan({ random, options }) {
+  plan(context) {
+    const { random, options } = context
     const window = options.window
     const chance = stream(random.fork('causal-reverse').seed)
     return {
@@ -33,7 +37,13 @@ export default defineWorkload({
         const keys = Array.from({ length: next - from }, (_, place) => from + place)
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
-      checkers: { 'causal-reverse': causalReverse, stats: stats({ needs: ['txn'] }) },
+      checkers: {
+        ...checkProvoked(
+          { name: 'causal-reverse', check: causalReverse, type: 'rw-register' },
+          context,
+        ),
+        stats: stats({ needs: ['txn'] }),
+      },
     }
   },
 })

@@ -3,6 +3,7 @@ import { type Deliveries, deliveryWith } from '../checkers/delivery.ts'
 import { stats } from '../checkers/stats.ts'
 import { type DeliveryCall, defineWorkload } from '../harness/index.ts'
 import { drawPerKey, graceOption, readUntilSettled, threadsPerKey } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 const isSettled = ({ committed, delivered }: Deliveries): boolean =>
   committed.every((id) => delivered.includes(id))
@@ -11,10 +12,10 @@ export default defineWorkload({
   summary: 'changes and their messages: is every committed change announced, and nothing else?',
   client: 'delivery',
   safe: ['read'],
+  promises: promiseTable.deliveries,
   options: { 'threads-per-key': threadsPerKey, 'grace-ms': graceOption },
-  plan({ random, options, claimed }) {
+  plan({ random, options, level }) {
     const graceMs = options['grace-ms']
-    const delivery = claimed === 'at-least-once' ? claimed : 'exactly-once'
     return {
       generator: drawPerKey<DeliveryCall>(
         random,
@@ -27,7 +28,7 @@ export default defineWorkload({
       ),
       final: readUntilSettled<DeliveryCall>(graceMs, isSettled),
       checkers: {
-        delivery: deliveryWith({ delivery, graceMs }),
+        delivery: deliveryWith({ delivery: level, graceMs }),
         stats: stats({ needs: ['commit', 'read'] }),
       },
     }

@@ -5,6 +5,7 @@ import { stats } from '../checkers/stats.ts'
 import { readKeys } from '../harness/generators/index.ts'
 import { type DirectoryCall, defineWorkload } from '../harness/index.ts'
 import { drawPerKey, threadsPerKey } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 const PATHS = ['a/x', 'a/y', 'b/x', 'b/y']
 
@@ -12,6 +13,7 @@ export default defineWorkload({
   summary: 'the names in a file system: are create and rename atomic?',
   client: 'directory',
   safe: ['list'],
+  promises: promiseTable.linearizable,
   options: {
     'threads-per-key': threadsPerKey,
     'ops-per-key': {

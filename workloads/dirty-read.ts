@@ -7,12 +7,15 @@ import { dirtyReads } from '../checkers/dirty-read.ts'
 import { stats } from '../checkers/stats.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { checkProvoked } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary:
     'rows that are always written together: does any read see half a transaction, or an aborted one?',
   client: 'rw-register',
   safe: [],
+  promises: promiseTable['dirty-read'],
   options: {
     rows: {
       type: 'integer',
@@ -22,7 +25,8 @@ export default defineWorkload({
       default: 4,
     },
   },
-  plan({ random, options }) {
+  plan(context) {
+    const { random, options } = context
     const rows = options.rows
     const chance = stream(random.fork('dirty-read').seed)
     return {
@@ -34,7 +38,10 @@ export default defineWorkload({
           ? [{ f: 'txn', value: keys.map((key) => ['w', key, fresh] as const) }, fresh + 1]
           : [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, fresh]
       }),
-      checkers: { 'dirty-read': dirtyReads, stats: stats({ needs: ['txn'] }) },
+      checkers: {
+        ...checkProvoked({ name: 'dirty-read', check: dirtyReads, type: 'rw-register' }, context),
+        stats: stats({ needs: ['txn'] }),
+      },
     }
   },
 })

@@ -8,11 +8,13 @@ import { electionSafety } from '../checkers/election-safety.ts'
 import { stats } from '../checkers/stats.ts'
 import { repeat } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'leader election: does each term have at most one leader?',
   client: 'leader',
   safe: ['leader'],
+  promises: promiseTable.invariant,
   options: {},
   plan: () => ({
     generator: repeat({ f: 'leader', value: null }),

@@ -1,12 +1,13 @@
 /**
  * Files that several clients mutate at once: some by record appends, the others by writes to overlapping regions. Appends may
- * leave duplicates and reads may lag, unless the system promises `exactly-once`.
+ * leave duplicates unless the system promises `exactly-once`, and reads may lag unless it promises `linearizable`.
  */
 import { fileContentsWith } from '../checkers/file-contents.ts'
 import { stats } from '../checkers/stats.ts'
 import { later, milliseconds, readKeys } from '../harness/generators/index.ts'
 import { defineWorkload, type FileCall } from '../harness/index.ts'
 import { drawPerKey, listReads, threadsPerKey } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 /** Cells. */
 const LARGEST_RECORD = 4
@@ -16,6 +17,7 @@ export default defineWorkload({
   summary: 'files with record appends and writes: are their regions defined and consistent?',
   client: 'file',
   safe: ['read'],
+  promises: promiseTable.files,
   options: {
     'threads-per-key': threadsPerKey,
     'ops-per-key': {
@@ -27,18 +29,16 @@ export default defineWorkload({
     },
     'stale-ms': {
       type: 'integer',
-      summary: 'with at-least-once: how long reads may miss an acknowledged mutation',
+      summary: 'below linearizable: how long reads may miss an acknowledged mutation',
       unit: 'ms',
       min: 0,
       max: 600_000,
       default: 500,
     },
   },
-  plan({ random, options, claimed }) {
-    const appends = ['exactly-once', 'linearizable'].includes(claimed)
-      ? 'exactly-once'
-      : 'at-least-once'
-    const staleMs = appends === 'exactly-once' ? 0 : options['stale-ms']
+  plan({ random, options, level }) {
+    const appends = level === 'at-least-once' ? level : 'exactly-once'
+    const staleMs = level === 'linearizable' ? 0 : options['stale-ms']
     const sharing = {
       threads: options['threads-per-key'],
       calls: options['ops-per-key'],

@@ -3,11 +3,13 @@ import { stats } from '../checkers/stats.ts'
 import { uniqueIds } from '../checkers/unique-ids.ts'
 import { repeat } from '../harness/generators/index.ts'
 import { defineWorkload, type IdCall } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'generated ids: is each one unique, also after a failover?',
   client: 'id',
   safe: [],
+  promises: promiseTable.invariant,
   options: {},
   plan: () => ({
     generator: repeat<IdCall>({ f: 'generate', value: null }),

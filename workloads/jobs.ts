@@ -3,6 +3,7 @@ import { type JobStatus, jobOutputWith } from '../checkers/job-output.ts'
 import { stats } from '../checkers/stats.ts'
 import { defineWorkload, type JobCall } from '../harness/index.ts'
 import { drawPerKey, graceOption, readUntilSettled } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 const WORDS = ['the', 'quick', 'brown', 'fox', 'jumps', 'over']
 
@@ -10,6 +11,7 @@ export default defineWorkload({
   summary: 'batch jobs that count words: is the output that of a sequential run?',
   client: 'job',
   safe: ['read'],
+  promises: promiseTable.once,
   options: {
     splits: {
       type: 'integer',

@@ -6,7 +6,6 @@
 
 import { listAppend } from '../checkers/list-append.ts'
 import { stats } from '../checkers/stats.ts'
-import { chosenLevel, levelOption } from '../checkers/transactions/promised-level.ts'
 import {
   stream,
   transactionHabits,
@@ -14,17 +13,15 @@ import {
   transactions,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type ListAppendOperation } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'transactions that append to lists: which isolation level does the system keep?',
   client: 'list-append',
   safe: [],
-  options: {
-    level: levelOption('claimed'),
-    ...transactionOptions,
-  },
-  plan({ random, options, claimed }) {
-    const level = chosenLevel(options.level, claimed)
+  promises: promiseTable.transactions,
+  options: transactionOptions,
+  plan({ random, options, level }) {
     return {
       generator: transactions<ListAppendOperation>(
         stream(random.fork('list-append').seed),

@@ -18,6 +18,7 @@ const run = async (options: OptionValues, server: 'sound' | 'forgetful' = 'sound
     threads: 3,
     options: { ...defaults, ...options },
     claimed: 'best-effort',
+    level: 'linearizable-writes',
   })
   const share = server === 'sound' ? 1 : 0.1
   const leases = new Map<unknown, { readonly by: number; readonly until: number }>()

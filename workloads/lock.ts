@@ -17,6 +17,7 @@ import {
   type Generator,
   type LockCall,
 } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 /**
  * The part of a lease that a careful client relies on: clocks run at different speeds, and it must stop before
@@ -31,6 +32,7 @@ export default defineWorkload({
   summary: 'locks with a lease: does one client at a time hold the lock?',
   client: 'lock',
   safe: [],
+  promises: promiseTable.lock,
   options: {
     locks: {
       type: 'integer',

@@ -48,6 +48,7 @@ const judge = async (fault: Fault) => {
     threads: 3,
     options: { partitions: 2, commits: true, 'read-ms': 20000 },
     claimed: 'eventual',
+    level: 'exactly-once',
   })
   const log = new Log(fault)
   const history = await simulate<LogCall>({

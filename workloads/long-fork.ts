@@ -8,11 +8,14 @@ import { longFork } from '../checkers/long-fork.ts'
 import { stats } from '../checkers/stats.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { checkProvoked } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary: 'groups of keys written once: do all clients see the writes in the same order?',
   client: 'rw-register',
   safe: [],
+  promises: promiseTable['long-fork'],
   options: {
     'group-size': {
       type: 'integer',
@@ -23,7 +26,8 @@ export default defineWorkload({
       drawn: [2, 3],
     },
   },
-  plan({ random, options }) {
+  plan(context) {
+    const { random, options } = context
     const size = options['group-size']
     const chance = stream(random.fork('long-fork').seed)
     return {
@@ -34,7 +38,10 @@ export default defineWorkload({
         const keys = Array.from({ length: size }, (_, place) => group * size + place)
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
-      checkers: { 'long-fork': longFork, stats: stats({ needs: ['txn'] }) },
+      checkers: {
+        ...checkProvoked({ name: 'long-fork', check: longFork, type: 'rw-register' }, context),
+        stats: stats({ needs: ['txn'] }),
+      },
     }
   },
 })

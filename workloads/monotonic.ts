@@ -7,6 +7,8 @@ import { monotonic } from '../checkers/monotonic.ts'
 import { stats } from '../checkers/stats.ts'
 import { iterateRandomly, stream, type TransactionCall } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { checkProvoked } from './shared/transactions.ts'
 
 type MonotonicCall = TransactionCall<
   | readonly [kind: 'append', key: number, element: number]
@@ -17,6 +19,7 @@ export default defineWorkload({
   summary: 'lists that only grow: does any client see one shrink, or grow in another order?',
   client: 'list-append',
   safe: [],
+  promises: promiseTable.monotonic,
   options: {
     'group-size': {
       type: 'integer',
@@ -33,7 +36,8 @@ export default defineWorkload({
       default: 50,
     },
   },
-  plan({ random, options }) {
+  plan(context) {
+    const { random, options } = context
     const lists = options['group-size']
     const most = lists * options['appends-per-list']
     const chance = stream(random.fork('monotonic').seed)
@@ -50,7 +54,10 @@ export default defineWorkload({
         const keys = Array.from({ length: lists }, (_, at) => first + ((place + at) % lists))
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, appended]
       }),
-      checkers: { monotonic, stats: stats({ needs: ['txn'] }) },
+      checkers: {
+        ...checkProvoked({ name: 'monotonic', check: monotonic, type: 'list-append' }, context),
+        stats: stats({ needs: ['txn'] }),
+      },
     }
   },
 })

@@ -9,11 +9,13 @@ import multiRegister from '../checkers/models/multi-register.ts'
 import { stats } from '../checkers/stats.ts'
 import { iterateRandomly, limit, perKey, readKeys, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type MultiRegisterCall, type RegisterAccess } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'transactions on several registers: is every transaction atomic?',
   client: 'multi-register',
   safe: [],
+  promises: promiseTable.linearizable,
   options: {
     registers: { type: 'integer', summary: 'registers in a group', min: 2, max: 100, default: 4 },
     'threads-per-key': {

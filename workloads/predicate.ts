@@ -6,9 +6,9 @@
 
 import { predicateAt } from '../checkers/predicate.ts'
 import { stats } from '../checkers/stats.ts'
-import { chosenLevel, levelOption } from '../checkers/transactions/promised-level.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type PredicateCall } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 /** For each key: a scan among two inserts, so that they are open at the same time. */
 const stepsOf = (key: number, order: string): readonly PredicateCall[] => {
@@ -25,8 +25,8 @@ export default defineWorkload({
   summary: 'insert only if no row matches: do phantoms break this rule?',
   client: 'predicate',
   safe: ['scan'],
+  promises: promiseTable.predicate,
   options: {
-    level: { ...levelOption('serializable'), drawn: ['claimed'] },
     order: {
       type: 'choice',
       summary: 'whether transactions look for rows before they insert one, after it, or either',
@@ -35,13 +35,13 @@ export default defineWorkload({
       drawn: ['look-first', 'either'],
     },
   },
-  plan: ({ options, claimed }) => ({
+  plan: ({ options, level }) => ({
     generator: iterate<number, PredicateCall>(0, (turn) => {
       const steps = stepsOf(Math.floor(turn / STEPS), options.order)
       return [steps[turn % STEPS]!, turn + 1]
     }),
     checkers: {
-      predicate: predicateAt(chosenLevel(options.level, claimed)),
+      predicate: predicateAt(level),
       stats: stats({ needs: ['insert', 'scan'] }),
     },
   }),

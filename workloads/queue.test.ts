@@ -6,12 +6,13 @@ import { simulate } from '../harness/testing/simulate.ts'
 import queue from './queue.ts'
 
 /** The verdict on a queue that loses, repeats or sometimes fails to answer one of so many messages. */
-const judge = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', claimed = 'eventual') => {
+const judge = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', level = 'at-least-once') => {
   const plan = queue.plan({
     random: random(1),
     threads: 3,
-    options: { backlog: 10, 'drain-ms': 5000 },
-    claimed,
+    options: { backlog: 10, 'drain-ms': 5000, 'settle-ms': 1000 },
+    claimed: level,
+    level,
   })
   const elements: number[] = []
   const history = await simulate<QueueCall>({

@@ -1,6 +1,7 @@
 /**
  * A queue: every enqueue carries a new element, and other clients dequeue elements at the same rate, so that the queue stays
- * short but seldom empty. When the faults are healed, all threads dequeue until the queue is empty. Then every acknowledged
+ * short but seldom empty. When the faults are healed, all threads dequeue until the queue is empty, and wait
+ * for late messages if the promise allows them. Then every acknowledged
  * element must have come out.
  */
 
@@ -8,6 +9,8 @@ import { stats } from '../checkers/stats.ts'
 import { totalQueueWith } from '../checkers/total-queue.ts'
 import { done, milliseconds, type Stream, stream, timeLimit } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type QueueCall } from '../harness/index.ts'
+import { settleOption } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 const dequeue: QueueCall = { f: 'dequeue', value: null }
 
@@ -15,6 +18,7 @@ export default defineWorkload({
   summary: 'a queue: does every acknowledged message come out?',
   client: 'queue',
   safe: ['dequeue'],
+  promises: promiseTable.queue,
   options: {
     backlog: {
       type: 'integer',
@@ -32,22 +36,38 @@ export default defineWorkload({
       max: 600_000,
       default: 90_000,
     },
-  },
-  plan: ({ random, options, claimed }) => ({
-    generator: exchange({
-      chance: stream(random.fork('queue').seed),
-      backlog: options.backlog,
-      fresh: 0,
-      size: 0,
-    }),
-    final: timeLimit(milliseconds(options['drain-ms']), drain(0)),
-    checkers: {
-      'total-queue': totalQueueWith({
-        delivery: claimed === 'linearizable' ? 'exactly-once' : 'at-least-once',
-      }),
-      stats: stats({ needs: ['enqueue', 'dequeue'] }),
+    'settle-ms': {
+      ...settleOption,
+      summary:
+        'below linearizable: time for late messages to arrive after the queue was found empty',
     },
-  }),
+  },
+  plan({ random, options, level }) {
+    const [acknowledged, dequeued] = [new Set<number>(), new Set<number | null>()]
+    const patience = {
+      settleNs: level === 'linearizable' ? 0 : milliseconds(options['settle-ms']),
+      isAnyMissing: () => [...acknowledged].some((element) => !dequeued.has(element)),
+    }
+    return {
+      generator: exchange({
+        chance: stream(random.fork('queue').seed),
+        backlog: options.backlog,
+        fresh: 0,
+        size: 0,
+      }),
+      observe: ({ type, f, value }) => {
+        if (type === 'ok' && f === 'enqueue') acknowledged.add(value)
+        if (type === 'ok' && f === 'dequeue') dequeued.add(value)
+      },
+      final: timeLimit(milliseconds(options['drain-ms']) + patience.settleNs, drain(patience, 0)),
+      checkers: {
+        'total-queue': totalQueueWith({
+          delivery: level === 'at-least-once' ? level : 'exactly-once',
+        }),
+        stats: stats({ needs: ['enqueue', 'dequeue'] }),
+      },
+    }
+  },
 })
 
 interface State {
@@ -76,18 +96,30 @@ const exchange = (state: State): Generator<QueueCall> => ({
   },
 })
 
-/** A pause after an error, which is often that other clients still have messages. */
+/** A pause after an error, which is often that other clients still have messages, and after an empty answer. */
 const PAUSE_NS = milliseconds(50)
 
-/** Dequeues until the queue is empty. @param from not before this time, ns */
-const drain = (from: number): Generator<QueueCall> => ({
+/** How long the final dequeues wait for messages that are late. */
+interface Patience {
+  readonly settleNs: number
+  readonly isAnyMissing: () => boolean
+}
+
+/**
+ * Dequeues until the queue is empty, and nothing is missing or the settling time is over.
+ * @param from not before this time, ns
+ * @param end when the settling time is over, ns; absent until the queue is empty for the first time
+ */
+const drain = (patience: Patience, from: number, end?: number): Generator<QueueCall> => ({
   step(context) {
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
     return { kind: 'call', call: dequeue, at: Math.max(from, context.time), thread, next: this }
   },
-  update(context, { type, f, value }) {
-    if (type === 'fail') return drain(context.time + PAUSE_NS)
-    return type === 'ok' && f === 'dequeue' && value === null ? done : this
+  update({ time }, { type, f, value }) {
+    if (type === 'fail') return drain(patience, time + PAUSE_NS, end)
+    if (type !== 'ok' || f !== 'dequeue' || value !== null) return this
+    const until = end ?? time + patience.settleNs
+    return time < until && patience.isAnyMissing() ? drain(patience, time + PAUSE_NS, until) : done
   },
 })

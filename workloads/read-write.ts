@@ -1,19 +1,23 @@
 /**
- * Independent registers without compare-and-set: read and write alone, judged for linearizability key by key. For
+ * Independent registers without compare-and-set: read and write alone, judged at the promised level. For
  * stores that have no consensus: a register needs none (Attiya, Bar-Noy and Dolev 1995), a compare-and-set does
  * (Herlihy, "Wait-Free Synchronization", 1991). Every written value is unique, so that a read names its write.
  */
 
-import { linearizable } from '../checkers/linearizable.ts'
+import type { Model } from '../checkers/model.ts'
 import register from '../checkers/models/register.ts'
 import { stats } from '../checkers/stats.ts'
-import { iterateRandomly, limit, perKey, readKeys, stream } from '../harness/generators/index.ts'
+import { iterateRandomly, limit, perKey, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type ReadWriteCall } from '../harness/index.ts'
+import { settleOption } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { checkRegisters, planFinalReads } from './shared/registers.ts'
 
 export default defineWorkload({
   summary: 'independent registers with read and write',
   client: 'read-write',
   safe: ['read'],
+  promises: promiseTable.registers,
   options: {
     'threads-per-key': {
       type: 'integer',
@@ -30,8 +34,9 @@ export default defineWorkload({
       max: 1_000_000_000,
       default: 150,
     },
+    'settle-ms': settleOption,
   },
-  plan({ random, options }) {
+  plan({ random, options, level }) {
     const operations = (key: number) =>
       iterateRandomly<number, ReadWriteCall>(
         stream(random.fork(`key ${key}`).seed),
@@ -45,10 +50,9 @@ export default defineWorkload({
       generator: perKey<ReadWriteCall>(options['threads-per-key'], (key) =>
         limit(options['ops-per-key'], operations(key)),
       ),
-      final: (keys) =>
-        readKeys(keys.map((key): ReadWriteCall => ({ f: 'read', key, value: null }))),
+      ...planFinalReads<ReadWriteCall>(level, options['settle-ms']),
       checkers: {
-        linearizable: linearizable(register),
+        ...checkRegisters(level, register as Model),
         stats: stats({ needs: ['read', 'write'] }),
       },
     }

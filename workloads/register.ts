@@ -1,17 +1,19 @@
 /**
- * Independent registers: read, write and compare-and-set, judged for linearizability key by key, or for the staleness of reads
- * where the system promises no more. Every
+ * Independent registers: read, write and compare-and-set, judged at the promised level. Every
  * written value is unique by default, so that a read names its write and checking stays near linear. A
  * compare-and-set expects what was last seen of its key, or it would hardly ever succeed; one that
  * fails tells what it saw and counts as a read. In the end every node is read once more, key by key.
  */
 
 import { boundedStaleness } from '../checkers/bounded-staleness.ts'
-import { linearizable } from '../checkers/linearizable.ts'
+import type { Model } from '../checkers/model.ts'
 import casRegister from '../checkers/models/cas-register.ts'
 import { stats } from '../checkers/stats.ts'
-import { limit, perKey, readKeys, type Stream, stream } from '../harness/generators/index.ts'
+import { limit, perKey, type Stream, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type RegisterCall } from '../harness/index.ts'
+import { settleOption } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { checkRegisters, planFinalReads } from './shared/registers.ts'
 
 /** How many values are written over and over with `--option values=few`. */
 const FEW = 5
@@ -20,6 +22,7 @@ export default defineWorkload({
   summary: 'independent registers with read, write and compare-and-set',
   client: 'register',
   safe: ['read'],
+  promises: promiseTable.registers,
   options: {
     values: {
       type: 'choice',
@@ -49,17 +52,18 @@ export default defineWorkload({
       max: 1_000_000_000,
       default: 1,
     },
+    'settle-ms': settleOption,
     'stale-ms': {
       type: 'integer',
       summary:
-        'how old a value that a read returns may be since it was overwritten; 0: linearizable',
+        'for promises below linearizable: how long after an overwrite a read may return the old value; 0: no limit',
       unit: 'ms',
       min: 0,
       max: 600_000,
       default: 0,
     },
   },
-  plan({ random, options }) {
+  plan({ random, options, level }) {
     const unique = options.values !== 'few'
     const milliseconds = options['stale-ms']
     const generator = perKey<RegisterCall>(options['threads-per-key'], (key) =>
@@ -76,11 +80,10 @@ export default defineWorkload({
     )
     return {
       generator,
-      final: (keys) => readKeys(keys.map((key): RegisterCall => ({ f: 'read', key, value: null }))),
+      ...planFinalReads<RegisterCall>(level, options['settle-ms']),
       checkers: {
-        ...(milliseconds === 0
-          ? { linearizable: linearizable(casRegister) }
-          : { 'bounded-staleness': boundedStaleness({ milliseconds }) }),
+        ...checkRegisters(level, casRegister as Model),
+        ...(milliseconds > 0 && { 'bounded-staleness': boundedStaleness({ milliseconds }) }),
         stats: stats({ needs: ['read', 'write', 'cas'] }),
       },
     }

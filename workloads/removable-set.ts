@@ -15,6 +15,8 @@ import {
   untilAgreed,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type RemovableSetCall } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { countMissing } from './shared/sets.ts'
 
 const read: RemovableSetCall = { f: 'read', value: null }
 
@@ -25,6 +27,7 @@ export default defineWorkload({
   summary: 'a set with removes: are elements lost, or do removed ones come back?',
   client: 'removable-set',
   safe: ['read'],
+  promises: promiseTable.finalState,
   options: {
     'settle-ms': {
       type: 'integer',
@@ -38,13 +41,26 @@ export default defineWorkload({
   plan({ random, options }) {
     const chance = stream(random.fork('removable-set').seed)
     const settleNs = milliseconds(options['settle-ms'])
+    const [present, removed] = [new Set<number>(), new Set<number>()]
     return {
+      observe: ({ type, f, value }) => {
+        if (f === 'add' && type === 'ok') present.add(value)
+        // After a remove of unknown outcome, the element may be there or not.
+        if (f === 'remove' && type !== 'invoke' && type !== 'fail') present.delete(value)
+        if (f === 'remove' && type === 'ok') removed.add(value)
+      },
       generator: changes({ chance, fresh: 0, present: [] }),
       final: later(
         settleNs,
         untilAgreed({
           reads: [read],
           seen: (elements) => unordered(elements as readonly number[]),
+          countMissing: (value) => {
+            const elements = value as readonly number[]
+            return (
+              countMissing(present, elements) + elements.filter((one) => removed.has(one)).length
+            )
+          },
           withinNs: settleNs,
         }),
       ),

@@ -6,7 +6,6 @@
 
 import { rwRegister } from '../checkers/rw-register.ts'
 import { stats } from '../checkers/stats.ts'
-import { chosenLevel, levelOption } from '../checkers/transactions/promised-level.ts'
 import { sources } from '../checkers/transactions/register/order.ts'
 import {
   stream,
@@ -15,14 +14,15 @@ import {
   transactions,
 } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterOperation } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary:
     'transactions that read and write registers: which isolation level does the system keep?',
   client: 'rw-register',
   safe: [],
+  promises: promiseTable.transactions,
   options: {
-    level: levelOption('claimed'),
     'version-order': {
       type: 'choice',
       summary: 'additional assumption that determines the order of writes (docs/transactions.md)',
@@ -31,8 +31,7 @@ export default defineWorkload({
     },
     ...transactionOptions,
   },
-  plan({ random, options, claimed }) {
-    const level = chosenLevel(options.level, claimed)
+  plan({ random, options, level }) {
     const known = sources.filter((source) => source === options['version-order'])
     return {
       generator: transactions<RwRegisterOperation>(

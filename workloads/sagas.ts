@@ -3,6 +3,7 @@ import { hasEffect, type SagaStatus, sagaOutcomeWith } from '../checkers/saga-ou
 import { stats } from '../checkers/stats.ts'
 import { defineWorkload, type SagaCall } from '../harness/index.ts'
 import { drawPerKey, graceOption, readUntilSettled } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 const isSettled = (status: SagaStatus): boolean =>
   status.state === 'unknown' ? !hasEffect(status) : status.state !== 'running'
@@ -11,6 +12,7 @@ export default defineWorkload({
   summary: 'sagas over several services: is each one completed or fully compensated?',
   client: 'saga',
   safe: ['read'],
+  promises: promiseTable.once,
   options: {
     steps: {
       type: 'integer',

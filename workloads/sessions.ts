@@ -2,34 +2,33 @@
  * Sessions on a few registers, for systems that answer reads from replicas. What is judged follows the system's promise:
  * the session guarantees (Terry et al. 1994) that it includes, and always that the replicas converge.
  */
-import causalConvergence from '../checkers/causal-convergence.ts'
-import consistentPrefix from '../checkers/consistent-prefix.ts'
-import { eventualWith } from '../checkers/eventual.ts'
-import linearizable from '../checkers/linearizable.ts'
+
+import type { Model } from '../checkers/model.ts'
+import register from '../checkers/models/register.ts'
 import monotonicReads from '../checkers/monotonic-reads.ts'
 import readYourWrites from '../checkers/read-your-writes.ts'
-import sequential from '../checkers/sequential.ts'
+import { implies } from '../checkers/shared/promises.ts'
 import { stats } from '../checkers/stats.ts'
-import { iterateRandomly, milliseconds, stream, untilAgreed } from '../harness/generators/index.ts'
-import { type Checker, defineWorkload, type ReadWriteCall } from '../harness/index.ts'
-import { graceOption, listReads } from './shared/keys.ts'
+import { iterateRandomly, stream } from '../harness/generators/index.ts'
+import { defineWorkload, type ReadWriteCall } from '../harness/index.ts'
+import { graceOption } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { checkRegisters, planFinalReads } from './shared/registers.ts'
 
-const monotonic = { 'monotonic-reads': monotonicReads.check }
-const own = { 'read-your-writes': readYourWrites.check, ...monotonic }
-
-/** The weaker guarantees come first, because their proofs are easier to read. */
-const guarantees: Readonly<Record<string, Readonly<Record<string, Checker>>>> = {
-  linearizable: { ...own, linearizable: linearizable.check },
-  sequential: { ...own, sequential: sequential.check },
-  causal: { ...own, 'causal-convergence': causalConvergence.check },
-  'consistent-prefix': { ...monotonic, 'consistent-prefix': consistentPrefix.check },
-}
+/** The session guarantees that a level includes. They come first, because their proofs are easier to read. */
+const checkGuarantees = (level: string) => ({
+  ...(implies(level, 'causal') && { 'read-your-writes': readYourWrites.check }),
+  ...((implies(level, 'causal') || implies(level, 'consistent-prefix')) && {
+    'monotonic-reads': monotonicReads.check,
+  }),
+})
 
 export default defineWorkload({
   summary:
     'sessions on replicas: read your writes, monotonic reads, consistent prefix, convergence',
   client: 'session',
   safe: ['read'],
+  promises: promiseTable.registers,
   options: {
     keys: {
       type: 'integer',
@@ -48,7 +47,7 @@ export default defineWorkload({
     },
     'grace-ms': graceOption,
   },
-  plan: ({ random, options, claimed }) => ({
+  plan: ({ random, options, level }) => ({
     generator: iterateRandomly<number, ReadWriteCall>(stream(random.seed), 1, (draws, nth) => {
       const key = Math.floor(nth / options['ops-per-key']) + draws.int(1, options.keys)
       return [
@@ -56,15 +55,10 @@ export default defineWorkload({
         nth + 1,
       ]
     }),
-    final: (keys) =>
-      untilAgreed<ReadWriteCall>({
-        reads: listReads(keys),
-        seen: String,
-        withinNs: milliseconds(options['grace-ms']),
-      }),
+    ...planFinalReads<ReadWriteCall>(level, options['grace-ms']),
     checkers: {
-      ...guarantees[claimed],
-      eventual: eventualWith({ order: 'any' }),
+      ...checkGuarantees(level),
+      ...checkRegisters(level, register as Model),
       stats: stats({ needs: ['read', 'write'] }),
     },
   }),

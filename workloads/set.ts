@@ -1,14 +1,16 @@
 /**
  * A grow-only set: every add carries a new element, a few reads run beside them to see how long an
  * element takes to show, and when the faults are healed and the cluster serves again every thread reads
- * the whole set, until all see the same or had time enough for it. The simplest question there is: is what was
- * acknowledged still there, at every node?
+ * the whole set, until all see every acknowledged element or the settling time is over. The simplest question there
+ * is: is what was acknowledged still there, at every node?
  */
 
-import { setWith } from '../checkers/set.ts'
 import { stats } from '../checkers/stats.ts'
-import { iterate, milliseconds, unordered, untilAgreed } from '../harness/generators/index.ts'
+import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type SetCall } from '../harness/index.ts'
+import { settleOption } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { checkSet, planFinalReads } from './shared/sets.ts'
 
 const read: SetCall = { f: 'read', value: null }
 
@@ -16,6 +18,7 @@ export default defineWorkload({
   summary: 'a grow-only set: is every acknowledged element on every node in the end?',
   client: 'set',
   safe: ['read'],
+  promises: promiseTable.set,
   options: {
     'adds-per-read': {
       type: 'integer',
@@ -25,16 +28,9 @@ export default defineWorkload({
       default: 200,
       drawn: [10, 200],
     },
-    'settle-ms': {
-      type: 'integer',
-      summary: 'time for replicas to converge at the end',
-      unit: 'ms',
-      min: 0,
-      max: 600_000,
-      default: 10_000,
-    },
+    'settle-ms': settleOption,
   },
-  plan({ options, claimed }) {
+  plan({ options, level }) {
     const period = options['adds-per-read'] + 1
     const generator = iterate<readonly [turn: number, element: number], SetCall>(
       [1, 0],
@@ -45,13 +41,9 @@ export default defineWorkload({
     )
     return {
       generator,
-      final: untilAgreed({
-        reads: [read],
-        seen: (elements) => unordered(elements as readonly number[]),
-        withinNs: milliseconds(options['settle-ms']),
-      }),
+      ...planFinalReads(level, options['settle-ms']),
       checkers: {
-        set: setWith({ linearizable: claimed === 'linearizable' }),
+        set: checkSet(level),
         stats: stats({ needs: ['add', 'read'] }),
       },
     }

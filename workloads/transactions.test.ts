@@ -5,6 +5,7 @@ import { typesOf } from '../checkers/testing/verdicts.ts'
 import { seconds } from '../harness/clock.ts'
 import { phases, stagger, stream, timeLimit } from '../harness/generators/index.ts'
 import { type Balances, type Call, DefiniteError, random, type Workload } from '../harness/index.ts'
+import { findLevel } from '../harness/judge/promise.ts'
 import { simulate } from '../harness/testing/simulate.ts'
 import bank from './bank.ts'
 import causalReverse from './causal-reverse.ts'
@@ -79,18 +80,18 @@ interface Judged {
   readonly workload: Workload
   readonly serve: (call: Call, nth: number) => unknown
   readonly claimed?: string
-  readonly options?: Readonly<Record<string, string>>
 }
 
 /** A second of a workload on a store that is called one call after the other. */
 const verdictOf = async (name: string, asked: Judged): Promise<Verdict> => {
-  const { workload, serve, claimed = 'strict-serializable', options = {} } = asked
+  const { workload, serve, claimed = 'strict-serializable' } = asked
   const defaults = Object.entries(workload.options).map(([key, option]) => [key, option.default])
   const plan = workload.plan({
     random: random(1),
     threads: 3,
-    options: { ...Object.fromEntries(defaults), ...options },
+    options: Object.fromEntries(defaults),
     claimed,
+    level: findLevel(workload, claimed)!,
   })
   const paced = stagger(seconds(0.005), stream(5), plan.generator)
   const main = timeLimit(seconds(1), paced)
@@ -162,15 +163,9 @@ describe('the level that is judged', () => {
     ['strict-serializable', false],
     ['linearizable', false],
     ['serializable', true],
-    ['best-effort', true],
+    ['read-committed', true],
   ])('is what the system claims: %s', async (claimed, valid) => {
     const verdict = await verdictOf('list-append', { workload, serve: serve(), claimed })
     expect(verdict.valid).toBe(valid)
-  })
-
-  test('may be another one', async () => {
-    const options = { level: 'strict-serializable' }
-    const asked = { workload, serve: serve(), claimed: 'serializable', options }
-    expect((await verdictOf('list-append', asked)).valid).toBe(false)
   })
 })

@@ -3,11 +3,13 @@ import { stats } from '../checkers/stats.ts'
 import { watchOrder } from '../checkers/watch-order.ts'
 import { defineWorkload, type WatchedRegisterCall } from '../harness/index.ts'
 import { drawPerKey, threadsPerKey } from './shared/keys.ts'
+import { promiseTable } from './shared/promise-table.ts'
 
 export default defineWorkload({
   summary: 'one-time watches: is a client notified before it can read the new value?',
   client: 'watched-register',
   safe: ['read'],
+  promises: promiseTable.invariant,
   options: { 'threads-per-key': threadsPerKey },
   plan: ({ random, options }) => ({
     generator: drawPerKey<WatchedRegisterCall>(

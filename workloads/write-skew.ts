@@ -4,19 +4,19 @@
  */
 
 import { stats } from '../checkers/stats.ts'
-import { chosenLevel, levelOption } from '../checkers/transactions/promised-level.ts'
-import { writeSkewAt } from '../checkers/write-skew.ts'
+import { writeSkew } from '../checkers/write-skew.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
+import { promiseTable } from './shared/promise-table.ts'
+import { checkProvoked } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary: 'pairs of transactions that read what the other one writes: does write skew occur?',
   client: 'rw-register',
   safe: [],
-  options: {
-    level: { ...levelOption('serializable'), drawn: ['claimed'] },
-  },
-  plan: ({ options, claimed }) => ({
+  promises: promiseTable['write-skew'],
+  options: {},
+  plan: (context) => ({
     generator: iterate<number, RwRegisterCall>(0, (key) => {
       const first = key - (key % 2)
       const value = [
@@ -27,7 +27,7 @@ export default defineWorkload({
       return [{ f: 'txn', value }, key + 1]
     }),
     checkers: {
-      'write-skew': writeSkewAt(chosenLevel(options.level, claimed)),
+      ...checkProvoked({ name: 'write-skew', check: writeSkew, type: 'rw-register' }, context),
       stats: stats({ needs: ['txn'] }),
     },
   }),

@@ -25,7 +25,12 @@ export const describeConfiguration = (
   ])
   return {
     ...{ system, schism, ...options, ...Object.fromEntries(short) },
-    ...defined({ workload, faults: faults?.join(','), nodes: nodes?.toString() }),
+    ...defined({
+      workload,
+      promise: target.promise,
+      faults: faults?.join(','),
+      nodes: nodes?.toString(),
+    }),
     ...defined({ version: systemVersion, image, cluster: clusterOf(target) }),
     'time limit': `${timeLimitS} s`,
   }

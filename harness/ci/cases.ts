@@ -32,7 +32,11 @@ export const makeCases = async (context: CaseContext): Promise<readonly Case[]> 
         const catalog = await withOwnWorkloads(context.catalog, workload ?? [])
         const known = await resolveKnownSystem(given, { ...context, catalog })
         own.set(known.resolved.name, known)
-        cases.push(...makeEntryCases({ ...entry, workload }, `runs.${nth}`, known, context))
+        const ofSystem = typeof given === 'string' ? undefined : given.promise
+        const promise = entry.promise ?? (ofSystem === undefined ? undefined : [ofSystem])
+        cases.push(
+          ...makeEntryCases({ ...entry, workload, promise }, `runs.${nth}`, known, context),
+        )
       })
   const found: Case[] = []
   for (const folder of listFindingFolders(context))

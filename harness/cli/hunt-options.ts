@@ -40,6 +40,7 @@ const CHECK_MS = 60_000
 /** Run parameters that a hunt accepts, with their defaults. */
 const PARAMETERS = {
   workload: 'random for each run',
+  promise: usualValue('promise'),
   faults: 'random for each run',
   cluster: 'sim for reference systems, otherwise docker',
   nodes: 'random for each run',
@@ -170,7 +171,7 @@ const chooseCluster = (
 
 const parseTarget = async (
   args: Arguments,
-  { workload, faults, nodes, timeLimitS, systemVersion, image }: Partial<RunSpec>,
+  { workload, promise, faults, nodes, timeLimitS, systemVersion, image }: Partial<RunSpec>,
   found: ResolvedSystem,
   cluster: ClusterName,
   ofWorkers: readonly string[] | undefined,
@@ -180,7 +181,7 @@ const parseTarget = async (
   timeLimitS: timeLimitS!,
   ...defined({
     workload: workload && nameWorkload(workload, found.catalog),
-    ...{ nodes, faults, systemVersion, image },
+    ...{ promise, nodes, faults, systemVersion, image },
   }),
   ...(cluster !== 'sim' && {
     containers: await findContainerTarget(found, faults, cluster === 'vm', ofWorkers),

@@ -14,7 +14,7 @@ import { type Catalog, loadCatalog } from '../catalog.ts'
 import { missing } from '../cluster/docker/require-engine.ts'
 import { versionsOf } from '../cluster/versions.ts'
 import { type ExitCode, exitCodes } from '../errors.ts'
-import { supportedWorkloads } from '../run/plan.ts'
+import { listWorkloadsWithClient } from '../run/choose-workload.ts'
 import { type Arguments, type Command, printJson } from './command.ts'
 
 export const listCommand: Command = {
@@ -51,14 +51,14 @@ export const describeCatalog = (catalog: Catalog, reason: string | undefined) =>
       version: system.version,
       versions: versionsOf(system),
       nodes: system.sizes,
-      workloads: supportedWorkloads(system, catalog),
+      workloads: listWorkloadsWithClient(system, catalog),
       options: system.options,
       ...unavailable,
     })),
     clients: [...catalog.protocols].map(([name, { summary, argument, clients, options = {} }]) => ({
       name: argument?.required === true ? `${name}:${argument.name}` : name,
       summary,
-      workloads: supportedWorkloads({ clients }, catalog),
+      workloads: listWorkloadsWithClient({ clients }, catalog),
       options,
     })),
     workloads: entriesOf(catalog.workloads, ({ client, options }) => ({ client, options })),

@@ -27,9 +27,6 @@ export const systemOptions: Readonly<Record<string, Options>> = {
     { array: true },
   ),
   port: valueOption('with --compose: port for clients, if the file names several ports or none'),
-  promise: valueOption(
-    'guarantee that your system claims: eventual, snapshot-isolation, …; default: linearizable',
-  ),
   name: valueOption('name of your system in results; default: name of the file or folder'),
   'ask-leader': {
     type: 'boolean',
@@ -52,17 +49,9 @@ export const systemOptions: Readonly<Record<string, Options>> = {
 
 /** The options that go with each way to give a system. */
 const companions: Readonly<Record<string, readonly string[]>> = {
-  compose: ['env-file', 'service', 'client', 'helper', 'port', 'promise', 'name', 'ask-leader'],
-  program: ['promise', 'name'],
-  hosts: [
-    'client',
-    'promise',
-    'name',
-    'ask-leader',
-    'fault-command',
-    'heal-command',
-    'evidence-command',
-  ],
+  compose: ['env-file', 'service', 'client', 'helper', 'port', 'name', 'ask-leader'],
+  program: ['name'],
+  hosts: ['client', 'name', 'ask-leader', 'fault-command', 'heal-command', 'evidence-command'],
 }
 
 /** These take long to load, and neither programs nor the other systems need them. */
@@ -114,7 +103,6 @@ export const parseSystem = (args: Arguments): GivenSystem => {
     throw new UsageError(`--name ${name}: expected lowercase letters, digits, - and _`)
   const common = defined({
     name,
-    promise: args.text('promise'),
     askLeader: args.answer('ask-leader'),
   })
   if (way === 'program') {

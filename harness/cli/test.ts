@@ -51,7 +51,7 @@ export const testCommand: Command = {
     ['test redis-sentinel --workload set --faults partition', 'acknowledged writes are lost'],
     ['test etcd --workload register --faults partition,kill,pause', 'stays linearizable'],
     ['test etcd --template isolate-leader-then-heal:for=5', 'a named fault schedule'],
-    ['test etcd --option reads=serializable --faults partition --expect violation', 'stale reads'],
+    ['test etcd -o reads=serializable --promise linearizable --faults partition', 'stale reads'],
     [
       'test raft --plan corpus/findings/raft/RA3/plan.json --repeat 5',
       'a finding from the simulation, five times in containers',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { History, type HistoryEvent } from '../../checkers/history/history.ts'
 import { loadCatalog } from '../catalog.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
-import { supportedWorkloads } from '../run/plan.ts'
+import { supportedWorkloads } from '../run/choose-workload.ts'
 import { Guide, listSituations } from './guide.ts'
 import type { HuntTarget } from './trial.ts'
 

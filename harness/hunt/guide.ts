@@ -13,7 +13,8 @@ import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { Random } from '../plugin/random.ts'
 import { random } from '../random.ts'
-import { findDefaultWorkload, planRun, supportedWorkloads } from '../run/plan.ts'
+import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.ts'
+import { planRun } from '../run/plan.ts'
 import { Situations } from '../run/situations.ts'
 import { round } from '../schedule/times.ts'
 import { withoutConflicts } from './schedules.ts'
@@ -46,8 +47,8 @@ export class Guide {
     const { target, catalog } = this
     if (!target.containers?.isMachine || target.workload !== undefined) return target
     const system = find('system', catalog.systems, target.system)
-    const first = findDefaultWorkload(target.system, system, catalog)
-    const turns = [...new Set([first, ...supportedWorkloads(system, catalog)])]
+    const first = findDefaultWorkload(target.system, system, catalog, target)
+    const turns = [...new Set([first, ...supportedWorkloads(system, catalog, target)])]
     return { ...target, workload: turns[this.drawn++ % turns.length]! }
   }
 

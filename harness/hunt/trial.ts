@@ -23,7 +23,8 @@ import type { Random } from '../plugin/random.ts'
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { random } from '../random.ts'
-import { planRun, SIMULATED_PROGRESS_MS, supportedWorkloads } from '../run/plan.ts'
+import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.ts'
+import { planRun, SIMULATED_PROGRESS_MS } from '../run/plan.ts'
 import type { RunRequest } from '../run/request.ts'
 import { type SimulatedRun, simulateRun } from '../run/simulate.ts'
 import { hasPossiblePlan, listNeeds } from '../schedule/generate.ts'
@@ -41,6 +42,8 @@ export interface HuntTarget {
   readonly options: OptionTexts
   /** Absent: random for each trial. */
   readonly workload?: string
+  /** As `--promise`. */
+  readonly promise?: string
   /** Absent: random, from all possible faults. */
   readonly faults?: readonly string[]
   readonly nodes?: number
@@ -122,7 +125,7 @@ const hasAll = (system: System, needs: readonly string[]): boolean =>
 /** Plans the run of a seed. @throws UsageError if the target is impossible */
 export const drawTrial = (target: HuntTarget, seed: number, catalog: Catalog): RunRecord => {
   const system = find('system', catalog.systems, target.system)
-  const { containers, systemVersion, image } = target
+  const { containers, systemVersion, image, promise } = target
   if (system.program === undefined && containers === undefined)
     throw new UsageError(
       `${target.system} cannot be simulated. Choose a reference system from "schism list"`,
@@ -159,7 +162,10 @@ export const drawTrial = (target: HuntTarget, seed: number, catalog: Catalog): R
     // Overlapping faults may prevent each other from taking effect.
     lenientFaults: kind !== 'turns' || containers !== undefined,
     system: target.system,
-    ...{ ...wordsOf(target), ...defined({ systemVersion, image, cluster: clusterOf(target) }) },
+    ...{
+      ...wordsOf(target),
+      ...defined({ systemVersion, image, promise, cluster: clusterOf(target) }),
+    },
     timeLimitS: target.timeLimitS + quietS,
     operationTimeoutMs: OPERATION_TIMEOUT_MS,
   }
@@ -239,8 +245,11 @@ interface Configuration {
 
 const drawConfiguration = (target: HuntTarget, seed: number, catalog: Catalog): Configuration => {
   const system = find('system', catalog.systems, target.system)
+  const supported = target.workload === undefined ? supportedWorkloads(system, catalog, target) : []
   const workloads =
-    target.workload === undefined ? supportedWorkloads(system, catalog) : [target.workload]
+    supported.length > 0
+      ? supported
+      : [target.workload ?? findDefaultWorkload(target.system, system, catalog, target)]
   const faults = target.faults ?? possibleFaults(target, system, catalog)
   // Larger clusters start more slowly, and a compose file knows its own size.
   const usual = target.containers === undefined ? system.sizes.allowed : [system.sizes.default]

@@ -5,18 +5,42 @@ import { progressWithin } from '../../checkers/progress.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { parseLatencyGoals } from '../../results/run-spec.ts'
+import { UsageError } from '../errors.ts'
 import { readOwnOptions } from '../options.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
 import { random } from '../random.ts'
+import { findJudgedPromise, findLevel, noteAllowed } from './promise.ts'
 
-/** The workload's plan, which depends only on `run.json`. */
-export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
-  const plan = workload.plan({
+/** @throws UsageError for a stored run whose promise the workload cannot judge */
+const planForPromise = (run: RunRecord, workload: Workload, claimed: string): Plan => {
+  const level = findLevel(workload, claimed)
+  if (level === undefined)
+    throw new UsageError(
+      `workload ${run.workload} cannot judge the promise ${claimed}: choose a checker with --model`,
+    )
+  return workload.plan({
     random: random(run.seed).fork('workload'),
     threads: run.concurrency,
     options: readOwnOptions(workload, run.options),
-    claimed: run.claim.model,
+    claimed,
+    level,
   })
+}
+
+/** The checkers of a stored run: those of `planWorkload`, with notes on what the promise allows. */
+export const planCheckersWithNotes = (run: RunRecord, workload: Workload): Plan['checkers'] => {
+  const { checkers } = planWorkload(run, workload)
+  const promise = findJudgedPromise(run.claim)
+  const [strongest] = Object.keys(workload.promises ?? {})
+  if (strongest === undefined || strongest === findLevel(workload, promise)) return checkers
+  const promised = planForPromise(run, workload, promise).checkers
+  const stronger = planForPromise(run, workload, strongest).checkers
+  return { ...checkers, ...noteAllowed(promised, stronger, run.claim.model) }
+}
+
+/** The workload's plan, which depends only on `run.json`. */
+export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
+  const plan = planForPromise(run, workload, findJudgedPromise(run.claim))
   const progress =
     run.progress &&
     progressWithin({ ...run.progress, isEachPartJudged: workload.client !== 'lock' })

@@ -34,7 +34,7 @@ export const makeVerdictRecord = (
       ]),
     ),
     outcome: valid === true ? 'valid' : valid === false ? 'violation' : 'unknown',
-    notes,
+    notes: [...entries.flatMap(([, verdict]) => verdict.notes ?? []), ...notes],
   }
 }
 

@@ -52,11 +52,11 @@ export const selectCheckers = async (
   const found = choice === undefined ? await findRun(input.path) : undefined
   if (found !== undefined) {
     const { run } = found
-    const { planWorkload } = await import('./plan-workload.ts')
+    const { planCheckersWithNotes } = await import('./plan-workload.ts')
     const workload =
       (await loadPlugIn(run.isProgram ? 'programWorkloads' : 'workloads', run.workload)) ??
       (await (await import('./own-workloads.ts')).findOwnWorkload(run.workload, input.path))
-    return { ...planWorkload(run, workload).checkers, availability }
+    return { ...planCheckersWithNotes(run, workload), availability }
   }
   if (choice?.model === undefined) return {}
   const name = choice.model

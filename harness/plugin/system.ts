@@ -2,11 +2,12 @@
  * Systems under test: how nodes start, when they are ready, how clients connect, and which guarantees the vendor
  * claims.
  */
+
+import type { ConsistencyModel } from '../../checkers/shared/promises.ts'
 import type { MemberList } from './capabilities/membership.ts'
 import type { Messages } from './capabilities/messages.ts'
 import type { Clients } from './client.ts'
 import type { Cluster } from './cluster.ts'
-import type { ConsistencyModel } from './consistency.ts'
 import type { Image, NetworkPlan, NodeSpec } from './container.ts'
 import type { DataType } from './data-types.ts'
 import type { ClusterNode, Member, Peer } from './members.ts'
@@ -15,7 +16,13 @@ import type { StartProgram } from './program.ts'
 
 /** The vendor's claim for one data type. */
 export interface Claim {
+  /** `best-effort` if the vendor promises nothing: schism then checks that no acknowledged write is lost. */
   readonly model: ConsistencyModel
+  /**
+   * With `best-effort`: what the system keeps as long as it loses no write, so that a violation of it proves a loss.
+   * Registers need this, because a later write hides a lost one from the final reads.
+   */
+  readonly withoutLoss?: ConsistencyModel
   /** A short quote of the claim, with its source. The report shows it beside the result. */
   readonly says: string
   /**

@@ -1,6 +1,7 @@
 /** Workloads: what clients do in a run, and which checkers judge the history. */
 import type { Checker } from '../../checkers/checker.ts'
 import type { Call, HistoryEvent, Key } from '../../checkers/history/history.ts'
+import type { ConsistencyModel } from '../../checkers/shared/promises.ts'
 import type { Client, OpenClient } from './client.ts'
 import type { DataType } from './data-types.ts'
 import type { Generator } from './generator.ts'
@@ -28,16 +29,24 @@ export interface Plan<C extends Call = Call> {
   readonly checkers: Readonly<Record<string, Checker<C>>>
 }
 
-export interface PlanContext<O extends Options = Options> {
+/**
+ * The levels that a workload tells apart, from strong to weak, each with the promises that are judged at it. A level is
+ * named after one of its promises. A promise belongs to the first level that lists it.
+ * @example { linearizable: atLeast('linearizable'), eventual: ['eventual', 'best-effort'] }
+ */
+export type PromiseLevels<L extends string = string> = Readonly<
+  Record<L, readonly ConsistencyModel[]>
+>
+
+export interface PlanContext<O extends Options = Options, L extends string = string> {
   readonly random: Random
   /** Number of client threads. Process numbers start as 0 … threads-1. */
   readonly threads: number
   readonly options: OptionValues<O>
-  /**
-   * The consistency model that the system claims for the data type. A workload that supports several models checks
-   * this one.
-   */
+  /** The promise of the run: the system's claim for the data type, or `--promise`. */
   readonly claimed: string
+  /** The level of the workload's `promises` at which to judge it; without `promises`, the promise itself. */
+  readonly level: L
 }
 
 /** `C` are the calls of its data type; any calls if the harness does not know the data type. */
@@ -45,6 +54,7 @@ export interface Workload<
   T extends DataType = DataType,
   O extends Options = Options,
   C extends Call = Call,
+  L extends string = string,
 > {
   /** One line for `schism list`. */
   readonly summary: string
@@ -53,11 +63,13 @@ export interface Workload<
   /** The operations (`f`) without side effects. If one is indeterminate, it completes as `fail`, not `info`. */
   readonly safe: readonly C['f'][]
   readonly options: O
+  /** The promises that it can judge; any other is a usage error. Absent: it runs under every promise. */
+  readonly promises?: PromiseLevels<L>
   /** It has no calls of its own: the calls come from a plan (`--plan`). */
   readonly needsPlan?: true
   /** The user's file that it was loaded from; schism sets it. */
   readonly file?: string
-  plan(context: PlanContext<O>): Plan<C>
+  plan(context: PlanContext<O, NoInfer<L>>): Plan<C>
 }
 
 /** A workload for programs that speak Maelstrom's protocol. It defines the messages, and so brings its own client. */

@@ -11,11 +11,9 @@ import { type Catalog, find } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
 import { formatVersions, readByNode, readVersions, UNKNOWN_VERSION } from '../cluster/versions.ts'
 import { UsageError } from '../errors.ts'
-import { completeOptions, mergeOptions, readOwnOptions } from '../options.ts'
-import type { Protocol } from '../plugin/protocol.ts'
+import { completeOptions, mergeOptions } from '../options.ts'
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
-import type { Workload } from '../plugin/workload.ts'
 import { random } from '../random.ts'
 import { checkSchedule } from '../schedule/check.ts'
 import { generateSchedule, listNeeds } from '../schedule/generate.ts'
@@ -23,6 +21,7 @@ import { readSchedule } from '../schedule/read.ts'
 import { templateSchedule } from '../schedule/template.ts'
 import { topologyOf } from '../schedule/topology.ts'
 import { version } from '../version.ts'
+import { findClaim, findDefaultWorkload, requireWorkload } from './choose-workload.ts'
 import type { RunRequest, TestRequest } from './request.ts'
 
 /** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
@@ -34,11 +33,11 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const request: TestRequest = { ...asked, ...spec }
   const system = find('system', catalog.systems, request.system)
   const workloadName = nameWorkload(
-    request.workload ?? findDefaultWorkload(request.system, system, catalog),
+    request.workload ?? findDefaultWorkload(request.system, system, catalog, request),
     catalog,
   )
   const workload = find('workload', catalog.workloads, workloadName)
-  requireClient(request.system, system, workloadName, workload, catalog)
+  requireWorkload({ system: request.system, workload: workloadName }, system, catalog, request)
   const nodes = request.nodes ?? system.sizes.default
   if (!system.sizes.allowed.includes(nodes))
     throw new UsageError(
@@ -57,7 +56,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const topology = topologyOf(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
-  const { progressMs, ...claim } = system.claims(readOwnOptions(system, options))[workload.client]!
+  const { progressMs, ...claim } = findClaim(system, workload, request)
   return {
     version: 1,
     id: makeRunId(request.system, workloadName, request.seed),
@@ -137,38 +136,6 @@ const makeSchedule = (request: TestRequest, catalog: Catalog, topology: Topology
     intervalS: request.faultIntervalS,
     random: chance,
   })
-}
-
-/** The first workload for the first data type that the system lists. */
-export const findDefaultWorkload = (name: string, system: System, catalog: Catalog): string => {
-  const types = Object.keys(system.clients)
-  const [workload] = types.flatMap((type) =>
-    [...catalog.workloads].flatMap(([workload, { client }]) => (client === type ? [workload] : [])),
-  )
-  if (workload === undefined) throw new UsageError(`no workload supports ${name}`)
-  return workload
-}
-
-/** The workloads that the system's clients support. */
-export const supportedWorkloads = (
-  { clients }: Pick<System | Protocol, 'clients'>,
-  { workloads }: Catalog,
-): readonly string[] =>
-  [...workloads].flatMap(([name, { client, needsPlan }]) =>
-    client in clients && needsPlan !== true ? [name] : [],
-  )
-
-const requireClient = (
-  systemName: string,
-  system: System,
-  workloadName: string,
-  workload: Workload,
-  catalog: Catalog,
-): void => {
-  if (workload.client in system.clients) return
-  throw new UsageError(
-    `workload ${workloadName} needs a client for the data type ${workload.client}, which ${systemName} does not have. Workloads for ${systemName}: ${supportedWorkloads(system, catalog).join(', ')}`,
-  )
 }
 
 /** Unique on this machine, sorted by time, and readable. */

@@ -9,9 +9,15 @@ export interface Simulation<C extends Call> {
   readonly threads?: number
   readonly generator: Generator<C>
   /** How long a call takes (ms) and what it does; by default 10 ms and its own value. */
-  readonly invoke?: (call: C, process: number, nth: number) => Reaction<C>
+  readonly invoke?: (call: C, process: number, nth: number, when: Moment) => Reaction<C>
+  readonly onEvent?: (event: HistoryEvent<C>) => void
   readonly safe?: readonly string[]
   readonly timeoutMs?: number
+}
+
+export interface Moment {
+  readonly thread: number
+  readonly nowMs: number
 }
 
 export interface Reaction<C extends Call> {
@@ -37,13 +43,18 @@ export const simulate = async <C extends Call>(options: Simulation<C>): Promise<
     record: (event) => {
       const placed = { ...event, index: events.length } as HistoryEvent<C>
       events.push(placed)
+      options.onEvent?.(placed)
       return placed
     },
-    open: async () => {
+    open: async (thread) => {
       const client = opened++
       return {
         invoke: async (call) => {
-          const { afterMs, value = call.value, throws } = invoke(call, client, nth++)
+          const {
+            afterMs,
+            value = call.value,
+            throws,
+          } = invoke(call, client, nth++, { thread, nowMs: clock.now() / 1e6 })
           await new Promise<void>((resolve) => clock.after(milliseconds(afterMs), resolve))
           if (throws) throw throws
           return value

@@ -1,8 +1,7 @@
-/** What `--client` and `--promise` mean for a user's system. */
-import { type Catalog, find, suggestion } from '../catalog.ts'
+/** What `--client` means for a user's system. */
+import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { ClientContext } from '../plugin/client.ts'
-import { consistencyModels } from '../plugin/consistency.ts'
 import type { DataType } from '../plugin/data-types.ts'
 import type { OpenTarget, Protocol, Target } from '../plugin/protocol.ts'
 import type { Claim, System } from '../plugin/system.ts'
@@ -10,8 +9,6 @@ import type { Claim, System } from '../plugin/system.ts'
 export interface ClientChoice {
   /** `NAME` or `NAME:ARGUMENT`. */
   readonly client: string
-  /** The consistency model that the vendor promises; default linearizable, for SQL that of the isolation level. */
-  readonly promise?: string
   /** Whether nodes answer the optional question of `http` and `stdio` for the leader. */
   readonly askLeader?: boolean
   /** The system's name in results. */
@@ -31,7 +28,7 @@ export interface ChosenClient {
 
 /** @throws UsageError */
 export const chooseClient = (
-  { client: asked, promise, askLeader }: ClientChoice,
+  { client: asked, askLeader }: ClientChoice,
   catalog: Catalog,
 ): ChosenClient => {
   const [client = '', ...rest] = asked.split(':')
@@ -41,7 +38,6 @@ export const chooseClient = (
     throw new UsageError(`--client ${asked}: the client ${client} takes no argument`)
   if (protocol.argument?.required && argument === '')
     throw new UsageError(`--client ${asked}: expected ${client}:${protocol.argument.name}`)
-  claimOf(promise)
   const { openOther, options = {} } = protocol
   const others = [...catalog.workloads.values()].flatMap(({ file, client: type }) =>
     file === undefined || openOther === undefined ? [] : [[type, openOther(type)]],
@@ -55,10 +51,7 @@ export const chooseClient = (
     ),
     claims: (values) =>
       Object.fromEntries(
-        clients.map(([type]) => [
-          type,
-          claimOf(promise, protocol.claims?.(values)[type as DataType]),
-        ]),
+        clients.map(([type]) => [type, protocol.claims?.(values)[type as DataType] ?? assumed]),
       ),
     ...(isPrimary && {
       primaries: async (cluster, signal) => {
@@ -77,13 +70,4 @@ export const chooseClient = (
 const assumed: Claim = {
   model: 'linearizable',
   says: 'assumed by schism; set the guarantee with --promise',
-}
-
-/** @throws UsageError */
-export const claimOf = (promise: string | undefined, usual = assumed): Claim => {
-  if (promise === undefined) return usual
-  const model = consistencyModels.find((one) => one === promise)
-  if (model === undefined)
-    throw new UsageError(`--promise ${promise}: unknown${suggestion(promise, consistencyModels)}`)
-  return { model, says: 'set with --promise' }
 }

@@ -49,8 +49,8 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
     environment: file.variablesOf(name),
     health: healthOf(file.service(name)),
   }))
-  const { promise, askLeader } = asked
-  const data = { client: asked.client, ...defined({ promise, askLeader }), services }
+  const { askLeader } = asked
+  const data = { client: asked.client, ...defined({ askLeader }), services }
   const system = composed.system(describeClients(data, catalog))
   for (const service of composed.participants) {
     const place = { service, node: service, participants: composed.participants }

@@ -9,7 +9,6 @@ import { processAbilities, processEnvironment } from '../cluster/processes/proce
 import { failuresOf, UsageError } from '../errors.ts'
 import { readOwnOptions } from '../options.ts'
 import type { System } from '../plugin/system.ts'
-import { claimOf } from './client-choice.ts'
 import { type OwnCluster, withoutContainers } from './own-cluster.ts'
 
 export interface ProgramSystem {
@@ -17,8 +16,6 @@ export interface ProgramSystem {
   readonly program: string
   /** The one that the program implements, by Maelstrom's name. */
   readonly workload: string
-  /** For transactions: the isolation level. */
-  readonly promise?: string
   /** Its name in results; default that of the file. */
   readonly name?: string
 }
@@ -28,12 +25,7 @@ const USUAL_NODES = 5
 /** The catalog has only the workload and the faults that work with it. @throws UsageError */
 export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
   const workload = find('workload', catalog.programWorkloads, given.workload)
-  if (given.promise !== undefined && workload.options.level === undefined)
-    throw new UsageError(
-      `--promise ${given.promise}: only transactions have a choice, and ${given.workload} has none`,
-    )
   const argv = findCommand(given.program)
-  const claim = claimOf(given.promise, workload.claim)
   const system: System = {
     ...withoutContainers,
     summary: given.program,
@@ -45,7 +37,7 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
     keepsClientLinks: true,
     ready: async () => {},
     clients: { program: workload.open },
-    claims: () => ({ program: claim }),
+    claims: () => ({ program: workload.claim }),
   }
   const cluster: OwnCluster = {
     abilities: processAbilities,

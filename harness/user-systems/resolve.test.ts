@@ -87,16 +87,16 @@ describe('services of a compose file', () => {
   test('promise what is said of them, else linearizable; nothing that is no level', async () => {
     const compose = [file('db.yml', 'services: {db: {image: db, ports: ["5432"]}}')]
     const database: ComposeSystem = { compose, services: ['db'], client: 'postgres' }
-    const claimed = async (given: GivenSystem) => {
+    const claimed = async (given: GivenSystem, asked: { promise?: string } = {}) => {
       const { name, words, catalog } = await resolved(given)
-      const request = { system: name, words, faults: [], seed: 1, options: {} }
+      const request = { system: name, words, faults: [], seed: 1, options: {}, ...asked }
       return planRun(request, catalog)
     }
     expect((await claimed(database)).claim.model).toBe('linearizable')
-    const run = await claimed({ ...database, promise: 'best-effort' })
+    const run = await claimed(database, { promise: 'best-effort' })
     expect(run.claim.model).toBe('best-effort')
     expect(run.command).toContain(' --promise best-effort ')
-    expect(await refusal({ ...database, promise: 'serialisable' })).toBe(
+    await expect(claimed(database, { promise: 'serialisable' })).rejects.toThrow(
       '--promise serialisable: unknown; did you mean "serializable"?',
     )
   })

@@ -154,7 +154,6 @@ const optionNames = {
     client: 'client',
     helpers: 'helper',
     port: 'port',
-    promise: 'promise',
     name: 'name',
     askLeader: 'ask-leader',
   },

@@ -1,6 +1,8 @@
 /** Turns the plan of a run into the bytes that the machine reads. Any byte changes its timing, so they are canonical. */
+
 import { type Disturbance, MOST_DELAY_US } from '../../results/machine.ts'
 import type { RunRecord } from '../../results/run.ts'
+import { findJudgedPromise } from '../judge/promise.ts'
 import { random } from '../random.ts'
 
 /** Large enough to reorder messages and timers, and too small for any timeout; µs. */
@@ -34,7 +36,7 @@ export const encodeJob = (whole: RunRecord, disturbance: Disturbance): Buffer =>
   const { system: _, ...schedule } = whole.schedule
   const run = {
     ...Object.fromEntries(EXECUTED_FIELDS.map((name) => [name, whole[name]])),
-    ...{ schedule, claim: { model: whole.claim.model } },
+    ...{ schedule, claim: { model: findJudgedPromise(whole.claim) } },
   }
   const bytes = Buffer.from(JSON.stringify({ run, disturbance }, sortKeys))
   return Buffer.concat([new Uint8Array(Int32Array.of(bytes.length).buffer), bytes])

@@ -21,13 +21,13 @@ const claimsByMode: Readonly<Record<string, Claim>> = {
     says: `"strongly consistent without caveats" (${source})`,
   },
   default: {
-    model: 'sequential',
+    model: 'linearizable-writes',
     says:
       '"strongly consistent in almost all cases. However, there is a small window in which a new leader may be elected during ' +
       `which the old leader may service stale values" (${source})`,
   },
   stale: {
-    model: 'eventual',
+    model: 'linearizable-writes',
     says: `"reads can be arbitrarily stale" (${source})`,
   },
 }

@@ -147,6 +147,6 @@ describe('an etcd member', () => {
 describe("etcd's claims", () => {
   it('are linearizable by default and weaker for serializable reads', () => {
     expect(system.claims({ reads: 'linearizable' }).register?.model).toBe('linearizable')
-    expect(system.claims({ reads: 'serializable' }).register?.model).toBe('sequential')
+    expect(system.claims({ reads: 'serializable' }).register?.model).toBe('ordered-sequential')
   })
 })

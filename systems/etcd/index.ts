@@ -46,11 +46,11 @@ export default defineSystem({
   },
   claims({ reads, set }) {
     // The documentation of 3.4 names no model for serializable reads, so the claim is that of 3.3. It holds because a client
-    // stays with its member, and a write is answered after this member has applied it.
+    // stays with its member, and a write is answered after this member has applied it. Writes stay linearizable.
     const values: Claim =
       reads === 'serializable'
         ? {
-            model: 'sequential',
+            model: 'ordered-sequential',
             says:
               `serializable reads "may access stale data with respect to quorum" (${source}); ` +
               '"all API calls ensure sequential consistency" (3.3, the same page)',

@@ -65,7 +65,7 @@ export default defineSystem({
     return {
       register:
         reads === 'direct'
-          ? { model: 'eventual', says: `${writes}; ${direct}` }
+          ? { model: 'linearizable-writes', says: `${writes}; ${direct}` }
           : { model: 'linearizable', says: `${writes}; ${atLeader}` },
       set: {
         model: 'eventual',

@@ -31,7 +31,7 @@ export default defineSystem({
   claims({ reads }) {
     const isOwn = reads === 'own'
     const values: Claim = {
-      model: isOwn ? 'eventual' : 'linearizable',
+      model: isOwn ? 'linearizable-writes' : 'linearizable',
       says:
         'synchronous transactions "are not considered committed and are not responded to a client until they are replicated" ' +
         '(Tarantool, Synchronous replication)',

@@ -41,11 +41,11 @@ export default defineSystem({
   clients: { ...clients, watch: openWatch },
   claims({ reads }) {
     const says = reads === 'plain' ? plainReads : syncedReads
-    const model = reads === 'plain' ? 'sequential' : 'linearizable'
+    const model = reads === 'plain' ? 'ordered-sequential' : 'linearizable'
     return {
       register: { model, says },
       set: { model, says },
-      session: { model: 'sequential', says: plainReads },
+      session: { model: 'ordered-sequential', says: plainReads },
       'watched-register': {
         model: 'eventual',
         says: '"a client will see a watch event for a znode it is watching before seeing the new data" (Programmer\'s Guide, Watches)',

@@ -5,6 +5,7 @@
  * When faults are healed and replicas have had time, every thread reads everything: is any update missing?
  */
 
+import { appendTo } from '../../checkers/shared/maps.ts'
 import { stats } from '../../checkers/stats.ts'
 import { crdts } from '../../checkers/strong-eventual/crdts.ts'
 import { strongEventualWith } from '../../checkers/strong-eventual.ts'
@@ -17,6 +18,8 @@ import {
   untilAgreed,
 } from '../../harness/generators/index.ts'
 import { type Checker, type CrdtCall, defineWorkload } from '../../harness/index.ts'
+import { promiseTable } from '../shared/promise-table.ts'
+import { countMissing } from '../shared/sets.ts'
 import { onType } from './on-type.ts'
 import { drawUpdate } from './updates.ts'
 
@@ -26,13 +29,14 @@ const names = crdts.map(({ name }) => name)
 const READS = 3
 
 /** Replicas that have the same updates are judged by what they make of them, however long they are asked. */
-const updatesSeen = (value: CrdtCall['value']): string =>
-  value !== null && 'updates' in value ? unordered(value.updates) : ''
+const listUpdates = (value: CrdtCall['value']): readonly number[] =>
+  value !== null && 'updates' in value ? value.updates : []
 
 export default defineWorkload({
   summary: 'replicated data types: do replicas with the same updates have the same, correct state?',
   client: 'crdt',
   safe: ['read'],
+  promises: promiseTable.finalState,
   options: {
     type: {
       type: 'choice',
@@ -67,11 +71,21 @@ export default defineWorkload({
       `strong-eventual ${crdt.name}`,
       onType(crdt.name, strongEventualWith({ crdt })),
     ])
+    const acknowledged = new Map<unknown, number[]>()
     return {
       generator,
+      observe: ({ type, f, key, value }) => {
+        if (type === 'ok' && f !== 'read') appendTo(acknowledged, key, value.id)
+      },
       final: later(
         settleNs,
-        untilAgreed({ reads: keys.map(read), seen: updatesSeen, withinNs: settleNs }),
+        untilAgreed({
+          reads: keys.map(read),
+          seen: (value) => unordered(listUpdates(value)),
+          countMissing: (value, key) =>
+            countMissing(acknowledged.get(key) ?? [], listUpdates(value)),
+          withinNs: settleNs,
+        }),
       ),
       checkers: { ...Object.fromEntries(checkers), stats: stats({ needs: ['read'] }) },
     }

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
 import { stats } from '../../checkers/stats.ts'
 import { iterate } from '../../harness/generators/index.ts'
+import { promiseTable } from '../shared/promise-table.ts'
 import { anyValue, defineProgramWorkload, openWith, promise } from './shared.ts'
 
 const answer = z.object({ echo: anyValue })
@@ -23,6 +24,7 @@ export default defineProgramWorkload({
   summary: 'does a node answer with what it was sent?',
   claim: promise('linearizable', 'the answer has the payload of the request'),
   safe: ['echo'],
+  promises: promiseTable.invariant,
   options: {},
   plan: () => ({
     generator: iterate(0, (nth) => [{ f: 'echo', value: `Please echo ${nth}` }, nth + 1]),

@@ -1,16 +1,10 @@
 /** A grow-only set that converges. Half of the operations are reads, which measure when an element is on all nodes. */
 import { z } from 'zod'
-import { set } from '../../checkers/set.ts'
 import { stats } from '../../checkers/stats.ts'
-import {
-  iterateRandomly,
-  milliseconds,
-  stream,
-  timeLimit,
-  unordered,
-  untilAgreed,
-} from '../../harness/generators/index.ts'
+import { iterateRandomly, milliseconds, stream, timeLimit } from '../../harness/generators/index.ts'
 import type { OpenClient, SetCall } from '../../harness/index.ts'
+import { promiseTable } from '../shared/promise-table.ts'
+import { checkSet, planFinalReads } from '../shared/sets.ts'
 import {
   afterFinalReads,
   defineProgramWorkload,
@@ -34,33 +28,22 @@ export const openSet = (type: string, one: string, all: string): OpenClient => {
   })
 }
 
-export default defineProgramWorkload<SetCall, typeof settleOption>({
+export default defineProgramWorkload<SetCall, typeof settleOption, keyof typeof promiseTable.set>({
   summary: 'a grow-only set: is every acknowledged element on every node in the end?',
   claim: promise('eventual', 'every acknowledged element reaches every node'),
   safe: ['read'],
+  promises: promiseTable.set,
   options: settleOption,
-  plan({ random, options }) {
+  plan({ random, options, level }) {
     const withinNs = milliseconds(options['settle-ms'])
-    const acknowledged = new Set<unknown>()
-    const isComplete = (elements: readonly number[]): boolean =>
-      elements.filter((one) => acknowledged.has(one)).length === acknowledged.size
+    const { observe, final } = planFinalReads(level, options['settle-ms'])
     return {
       generator: iterateRandomly<number, SetCall>(stream(random.seed), 0, (draws, next) =>
         draws.int(0, 1) === 0 ? [read, next] : [{ f: 'add', value: next }, next + 1],
       ),
-      observe: ({ type, f, value }) => {
-        if (type === 'ok' && f === 'add') acknowledged.add(value)
-      },
-      final: timeLimit(
-        withinNs + LAST_ROUND_NS,
-        untilAgreed({
-          reads: [read],
-          seen: (value) =>
-            isComplete(value as number[]) ? unordered(value as number[]) : undefined,
-          withinNs,
-        }),
-      ),
-      checkers: { set: afterFinalReads(set), stats: stats({ needs: ['add', 'read'] }) },
+      observe,
+      final: timeLimit(withinNs + LAST_ROUND_NS, final),
+      checkers: { set: afterFinalReads(checkSet(level)), stats: stats({ needs: ['add', 'read'] }) },
     }
   },
   open: openSet('add', 'element', 'value'),

@@ -11,6 +11,7 @@ import {
   timeLimit,
 } from '../../harness/generators/index.ts'
 import type { Call, ProgramWorkload } from '../../harness/index.ts'
+import { promiseTable } from '../shared/promise-table.ts'
 import {
   afterFinalReads,
   defineProgramWorkload,
@@ -29,8 +30,9 @@ export const defineCounter = (summary: string, leastDelta: number): ProgramWorkl
     summary,
     claim: promise('eventual', 'in the end, every node reads the sum of all deltas'),
     safe: ['read'],
+    promises: promiseTable.counter,
     options: settleOption,
-    plan({ random, options }) {
+    plan({ random, options, level }) {
       return {
         generator: iterateRandomly(stream(random.seed), null, (draws) => [
           draws.int(0, 1) === 0 ? read : { f: 'add', value: draws.int(leastDelta, MOST_DELTA) },
@@ -42,7 +44,9 @@ export const defineCounter = (summary: string, leastDelta: number): ProgramWorkl
           timeLimit(LAST_ROUND_NS, readByAll([read])),
         ),
         checkers: {
-          counter: afterFinalReads(counterWith({ reads: 'final' })),
+          counter: afterFinalReads(
+            counterWith({ reads: level === 'linearizable' ? 'all' : 'final' }),
+          ),
           stats: stats({ needs: ['add', 'read'] }),
         },
       }

@@ -82,8 +82,12 @@ export const promise = (model: Claim['model'], says: string): Claim => ({
   says: `${says} (Maelstrom)`,
 })
 
-export const defineProgramWorkload = <C extends Call, const O extends Options>(
-  workload: Omit<Workload<'program', O, C>, 'client'> & Omit<ProgramWorkload, keyof Workload>,
+export const defineProgramWorkload = <
+  C extends Call,
+  const O extends Options,
+  L extends string = string,
+>(
+  workload: Omit<Workload<'program', O, C, L>, 'client'> & Omit<ProgramWorkload, keyof Workload>,
 ): ProgramWorkload => ({ ...workload, client: 'program' }) as unknown as ProgramWorkload
 
 /** How long final reads that fail are tried again. */

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { stats } from '../../checkers/stats.ts'
 import { uniqueIds } from '../../checkers/unique-ids.ts'
 import { repeat } from '../../harness/generators/index.ts'
+import { promiseTable } from '../shared/promise-table.ts'
 import { anyValue, defineProgramWorkload, openWith, promise } from './shared.ts'
 
 const answer = z.object({ id: anyValue.refine((id) => id !== null, 'expected an id') })
@@ -11,6 +12,7 @@ export default defineProgramWorkload({
   summary: 'are all generated ids different?',
   claim: promise('linearizable', 'ids are globally unique'),
   safe: [],
+  promises: promiseTable.invariant,
   options: {},
   plan: () => ({
     generator: repeat({ f: 'generate', value: null }),

@@ -19,6 +19,14 @@ export const threadsPerKey = {
   default: 5,
   drawn: [2, 5, 12],
 } as const
+export const settleOption = {
+  type: 'integer',
+  summary: 'time for late writes to reach every replica at the end',
+  unit: 'ms',
+  min: 0,
+  max: 600_000,
+  default: 10_000,
+} as const
 export const graceOption = {
   type: 'integer',
   summary: 'how long work may go on after the last fault',

@@ -11,6 +11,7 @@ import { stats } from '../../checkers/stats.ts'
 import { type WatchPromise, watchWith } from '../../checkers/watch.ts'
 import { milliseconds, reserve, stream } from '../../harness/generators/index.ts'
 import { defineWorkload } from '../../harness/index.ts'
+import { promiseTable } from '../shared/promise-table.ts'
 import { CatchUp } from './catch-up.ts'
 import { Watcher } from './watcher.ts'
 import { Writer } from './writer.ts'
@@ -19,6 +20,7 @@ export default defineWorkload({
   summary: 'watches: is every change reported once, in order, and from the requested revision on?',
   client: 'watch',
   safe: ['read', 'watch'],
+  promises: promiseTable.watch,
   options: {
     keys: {
       type: 'integer',
@@ -75,7 +77,7 @@ export default defineWorkload({
       default: 10_000,
     },
   },
-  plan({ random, threads, options, claimed }) {
+  plan({ random, threads, options, level }) {
     const forMs = options['watch-ms']
     const graceMs = options['grace-ms']
     const writers = Math.max(1, Math.floor(threads * WRITERS))
@@ -98,7 +100,7 @@ export default defineWorkload({
       // The last writes may begin after a fifth of this time, and more than the grace period must follow them.
       final: CatchUp.start({ ...habits, withinNs: milliseconds(1.6 * graceMs) }),
       checkers: {
-        watch: watchWith({ promise: promises[claimed] ?? 'complete', graceMs }),
+        watch: watchWith({ promise: checked[level], graceMs }),
         stats: stats({ needs: ['write', 'watch'] }),
       },
     }
@@ -108,7 +110,8 @@ export default defineWorkload({
 /** The part of the threads that write. */
 const WRITERS = 0.4
 
-const promises: Readonly<Record<string, WatchPromise>> = {
+const checked: Readonly<Record<keyof typeof promiseTable.watch, WatchPromise>> = {
   linearizable: 'linearizable',
+  eventual: 'complete',
   'best-effort': 'ordered',
 }

@@ -5,81 +5,13 @@ import { unlimited, type Verdict } from '../../checkers/checker.ts'
 import { seconds } from '../../harness/clock.ts'
 import { phases, stagger, stream, timeLimit } from '../../harness/generators/index.ts'
 import type { OptionValues } from '../../harness/index.ts'
-import {
-  random,
-  type WatchCall,
-  type WatchedChange,
-  type WatchNotice,
-} from '../../harness/index.ts'
+import { random, type WatchCall } from '../../harness/index.ts'
 import type { Generator } from '../../harness/plugin/generator.ts'
-import { type Reaction, simulate } from '../../harness/testing/simulate.ts'
+import { simulate } from '../../harness/testing/simulate.ts'
+import { type Mistake, WatchServer } from '../testing/watch-server.ts'
 import workload from './index.ts'
 
-type Mistake = 'rewinds' | 'ignores-future' | 'forgets-deletes' | 'goes-silent' | 'early-progress'
-
 const THREADS = 5
-
-class Server {
-  private readonly log: (readonly [revision: number, changes: readonly WatchedChange[]])[] = []
-  private readonly keys = new Set<string>()
-  private revision = 1
-  private compacted = 0
-  /** By client: the first revision that its watch reports next. */
-  private readonly watches = new Map<number, { start: number; next: number; calls: number }>()
-
-  constructor(private readonly mistake?: Mistake) {}
-
-  readonly invoke = (call: WatchCall, client: number): Reaction<WatchCall> => {
-    switch (call.f) {
-      case 'write': {
-        const changes = call.value.changes.filter(([key, to]) => to !== null || this.keys.has(key))
-        for (const [key, to] of changes) this.keys[to === null ? 'delete' : 'add'](key)
-        if (changes.length === 0) return { afterMs: 1, value: { changes } }
-        this.log.push([++this.revision, changes])
-        return { afterMs: 1, value: { changes, revision: this.revision } }
-      }
-      case 'read':
-        return { afterMs: 1, value: this.revision }
-      case 'compact':
-        this.compacted = call.value
-        return { afterMs: 1 }
-      case 'load':
-        this.revision += 100
-        return { afterMs: call.value }
-      case 'watch':
-        return { afterMs: call.value.forMs, value: this.watch(call.value, client) }
-    }
-  }
-
-  private watch(asked: (WatchCall & { f: 'watch' })['value'], client: number) {
-    const { mistake, compacted } = this
-    if (asked.from !== undefined) {
-      const start = asked.from ?? this.revision + 1
-      this.watches.set(client, { start, next: start, calls: 0 })
-    }
-    const watch = this.watches.get(client)!
-    const from = watch.next
-    if (from < compacted) return { ...asked, from, notices: [], compacted }
-    const isOld = ++watch.calls === 5
-    const isSilent = mistake === 'goes-silent' && watch.calls > 1
-    const start =
-      (mistake === 'rewinds' && isOld) || (mistake === 'ignores-future' && from > this.revision + 1)
-        ? compacted
-        : from
-    const notices: WatchNotice[] = this.log
-      .filter(([revision]) => revision >= start && !isSilent)
-      .map(([revision, changes]) => [
-        revision,
-        mistake === 'forgets-deletes' && revision === compacted
-          ? changes.filter(([, to]) => to !== null)
-          : changes,
-      ])
-    const last = notices.at(-1)?.[0] ?? 0
-    watch.next = Math.max(from, last + 1)
-    if (asked.progress) notices.splice(mistake === 'early-progress' ? 0 : notices.length, 0, [last])
-    return { ...asked, start: watch.start, from, notices }
-  }
-}
 
 const run = async (options: OptionValues, mistake?: Mistake): Promise<Verdict> => {
   const defaults = Object.entries(workload.options).map(([name, option]) => [name, option.default])
@@ -88,12 +20,13 @@ const run = async (options: OptionValues, mistake?: Mistake): Promise<Verdict> =
     threads: THREADS,
     options: { ...Object.fromEntries(defaults), ...options },
     claimed: 'linearizable',
+    level: 'linearizable',
   })
   const main = stagger(seconds(1 / 50), stream(1), plan.generator as Generator<WatchCall>)
   const history = await simulate<WatchCall>({
     threads: THREADS,
     generator: phases(timeLimit(seconds(60), main), plan.final as Generator<WatchCall>),
-    invoke: new Server(mistake).invoke,
+    invoke: new WatchServer(mistake).invoke,
   })
   return plan.checkers.watch!(history, unlimited)
 }

@@ -50,6 +50,12 @@ export default defineSystem({
       model: 'best-effort',
       says: wait === 0 ? says : `${says}; ${withWait}`,
     }
-    return { register: claim, set: claim, 'list-append': claim, log: claim, commands: claim }
+    return {
+      register: { ...claim, withoutLoss: 'linearizable-writes' },
+      set: claim,
+      'list-append': claim,
+      log: claim,
+      commands: claim,
+    }
   },
 })

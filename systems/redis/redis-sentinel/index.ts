@@ -60,6 +60,13 @@ export default defineSystem({
         'notifications are "fire and forget": if a client disconnects, "all the events delivered during the time the client ' +
         'was disconnected are lost" (redis.io, Redis keyspace notifications)',
     }
-    return { register: claim, set: claim, 'list-append': claim, watch, commands: claim, log: claim }
+    return {
+      register: { ...claim, withoutLoss: 'linearizable-writes' },
+      set: claim,
+      'list-append': claim,
+      watch,
+      commands: claim,
+      log: claim,
+    }
   },
 })

@@ -62,6 +62,10 @@ const strict = {
     'registers without compare-and-set, with R + W > N, synchronous read repair, and a read before each write ' +
     '(Kleppmann, "Designing Data-Intensive Applications", chapter 9)',
 } as const
+const withRemoves = {
+  model: 'eventual',
+  says: 'replicas converge, and keep the tombstone of a removed element until all of them have it',
+} as const
 const sloppy = {
   model: 'eventual',
   says:
@@ -85,7 +89,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   program: (world, { bug }) => new DynamoNode(world, bug),
   ready,
   clients: { 'read-write': openReadWrite, set: openSet, 'removable-set': openRemovableSet },
-  claims: () => ({ 'read-write': strict, set: sloppy, 'removable-set': strict }),
+  claims: () => ({ 'read-write': strict, set: sloppy, 'removable-set': withRemoves }),
 })
 
 /** For docs/reference-systems.md. */

@@ -12,7 +12,7 @@ const paper = {
   says: 'a record is "appended atomically at least once", and regions are defined or consistent as in table 1 (Ghemawat and others 2003)',
 } as const
 const strict = {
-  model: 'exactly-once',
+  model: 'linearizable',
   says: 'a record is appended once, and every read sees all acknowledged mutations',
 } as const
 

@@ -14,7 +14,7 @@ const driver: ZnodeDriver<MovingSession> = {
 
 const source = '(Hunt and others 2010, section 2.3)'
 const ordered = {
-  model: 'sequential',
+  model: 'ordered-sequential',
   says: `"linearizable writes" and "FIFO client order"; reads may be stale ${source}`,
 } as const
 const latest = {

@@ -44,9 +44,15 @@ const transactions: Claim = {
   says: '"between Serializable and Repeatable Read" (Galera Cluster, Isolation levels, as the Jepsen report of 2026-03-16 quotes it)',
 }
 
-const kept: Claim = {
-  model: 'best-effort',
+const current: Claim = {
+  model: 'linearizable',
   says: '"No replica lag", "No lost transactions" (MariaDB, What is MariaDB Galera Cluster?)',
+}
+
+/** Only the second claim, so that the known stale reads do not hide whether a transaction was lost. */
+const kept: Claim = {
+  model: 'eventual',
+  says: '"No lost transactions" (MariaDB, What is MariaDB Galera Cluster?)',
 }
 
 export default defineSystem({
@@ -66,5 +72,5 @@ export default defineSystem({
     () => dialect,
     ({ node }) => Connection.open(node),
   ),
-  claims: () => claimsOf({ register: kept, set: kept, transactions }),
+  claims: () => claimsOf({ register: current, set: kept, transactions }),
 })

@@ -51,7 +51,7 @@ const durability: Readonly<Record<string, Claim>> = {
 }
 
 const replicas: Claim = {
-  model: 'best-effort',
+  model: 'linearizable-writes',
   says: 'replication is asynchronous: a replica shows what it has applied so far',
 }
 
@@ -80,7 +80,12 @@ export default defineSystem({
   wallTime,
   clients,
   claims(options) {
-    const single = options.reads === 'replica' ? replicas : durability[options.flush]!
-    return claimsOf({ register: single, set: single, transactions: transactionClaim(options) })
+    const durable = durability[options.flush]!
+    const seen = options.reads === 'replica' ? replicas : durable
+    const transactions = transactionClaim(options)
+    if (durable.model !== 'best-effort')
+      return claimsOf({ register: seen, set: seen, transactions })
+    const withoutLoss = options.reads === 'replica' ? replicas.model : 'linearizable'
+    return claimsOf({ register: { ...durable, withoutLoss }, set: durable, transactions })
   },
 })

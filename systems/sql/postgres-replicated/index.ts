@@ -45,16 +45,17 @@ const asynchronous: Claim = {
     '(Patroni 3.0, Replication modes)',
 }
 
-/** Sequential, because an isolated primary answers reads until it notices that another one has replaced it. */
+/** Reads may be stale, because an isolated primary answers reads until it notices that another one has replaced it. */
 const synchronous: Claim = {
-  model: 'sequential',
+  model: 'linearizable-writes',
   says:
     'synchronous_mode: "will not promote a standby unless it is certain that the standby contains all transactions that may ' +
     'have returned a successful commit status to client" (Patroni 3.0, Replication modes)',
 }
 
+/** A standby shows committed transactions, but not always in the order in which the primary shows them. */
 const elsewhere: Claim = {
-  model: 'best-effort',
+  model: 'read-committed',
   says: '"data on the standby is eventually consistent with the primary" (PostgreSQL 15, Hot Standby)',
 }
 
@@ -75,9 +76,17 @@ export default defineSystem({
   wallTime,
   clients: { ...clients, commands: openCommands },
   claims({ replication, waits, reads, isolation }) {
-    const kept = replication === 'synchronous' && waits !== 'some' ? synchronous : asynchronous
-    const seen = reads === 'primary' ? kept : elsewhere
-    const transactions = seen === synchronous ? transactionClaim(isolation) : seen
-    return { ...claimsOf({ register: seen, set: kept, transactions }), commands: transactions }
+    if (replication !== 'synchronous' || waits === 'some') {
+      const register: Claim = { ...asynchronous, withoutLoss: 'linearizable-writes' }
+      return {
+        ...claimsOf({ register, set: asynchronous, transactions: asynchronous }),
+        commands: asynchronous,
+      }
+    }
+    const transactions = reads === 'primary' ? transactionClaim(isolation) : elsewhere
+    return {
+      ...claimsOf({ register: synchronous, set: synchronous, transactions }),
+      commands: transactions,
+    }
   },
 })

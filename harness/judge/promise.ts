@@ -1,0 +1,89 @@
+/** Applies a workload's row of the promise table (`workloads/shared/promise-table.ts`) to the promise of a run. */
+import type { Checker, Verdict } from '../../checkers/checker.ts'
+import type { History } from '../../checkers/history/history.ts'
+import { limitPolls } from '../../checkers/sequential/decide-sequential.ts'
+import { pluralize } from '../../checkers/shared/format.ts'
+import type { RunRecord } from '../../results/run.ts'
+import type { Workload } from '../plugin/workload.ts'
+
+/** The level at which a workload judges a promise; undefined if it cannot. */
+export const findLevel = (
+  { promises }: Pick<Workload, 'promises'>,
+  promise: string,
+): string | undefined =>
+  promises === undefined
+    ? promise
+    : Object.entries(promises).find(([, judged]) => judged.some((one) => one === promise))?.[0]
+
+/**
+ * Whether a workload can judge a promise.
+ * @example canJudge(writeSkew, 'eventual') // false
+ */
+export const canJudge = (workload: Pick<Workload, 'promises'>, promise: string): boolean =>
+  findLevel(workload, promise) !== undefined
+
+/** The promise at which a claim is judged. */
+export const findJudgedPromise = ({
+  model,
+  withoutLoss,
+}: Omit<RunRecord['claim'], 'says'>): string => withoutLoss ?? model
+
+type Checkers = Readonly<Record<string, Checker>>
+
+/** How often the checkers of a note may poll their limits: about ten seconds. */
+const NOTE_POLLS = 1000
+
+/**
+ * Adds notes on what the promise allows. If all promised checkers pass, whatever a stronger one finds is allowed. That
+ * checks the history twice, so only stored runs do it.
+ * @param strongest the checkers of the workload's strongest level
+ */
+export const noteAllowed = (promised: Checkers, strongest: Checkers, promise: string): Checkers => {
+  const verdicts = new WeakMap<History, Verdict[]>()
+  const entries = Object.entries(promised)
+  return Object.fromEntries(
+    entries.map(([name, check], nth) => {
+      const remembering: Checker = (history, limits) => {
+        const verdict = check(history, limits)
+        const all = [...(nth === 0 ? [] : (verdicts.get(history) ?? [])), verdict]
+        verdicts.set(history, all)
+        if (all.filter(({ valid }) => valid === true).length < entries.length) return verdict
+        for (const stronger of Object.values(strongest)) {
+          const notes = describeAllowed(stronger(history, limitPolls(limits, NOTE_POLLS)), promise)
+          if (notes.length > 0) return { ...verdict, notes: [...(verdict.notes ?? []), ...notes] }
+        }
+        return verdict
+      }
+      return [name, Object.assign(remembering, check)]
+    }),
+  )
+}
+
+const nouns: Readonly<Record<string, string>> = {
+  duplicated: 'duplicate',
+  missing: 'missed change',
+  nonlinearizable: 'nonlinearizable operation',
+  'G2-item': 'write skew',
+  'G-single-item': 'read skew',
+  'write-skew': 'write skew',
+  'lost-update': 'lost update',
+  'long-fork': 'long fork',
+  'stale-read': 'stale read',
+  'wrong-total': 'wrong total',
+  'inconsistent-read': 'inconsistent read',
+  'non-monotonic-read': 'non-monotonic read',
+  phantom: 'phantom',
+}
+
+/** One note for each type of anomaly, such as "12 write skews, allowed at snapshot isolation". */
+const describeAllowed = (verdict: Verdict, promise: string): readonly string[] => {
+  if (verdict.valid !== false) return []
+  // No promise allows the loss of an acknowledged write: the stronger checker means a late or unacknowledged one.
+  const types = new Set(verdict.anomalies.map(({ type }) => type).filter((type) => type !== 'lost'))
+  return [...types].map((type) => {
+    const noun = nouns[type] ?? `${type} violation`
+    const count = verdict.stats?.[type]
+    const found = typeof count === 'number' ? pluralize(count, noun) : `${noun}s`
+    return `${found}, allowed at ${promise.replaceAll('-', ' ')}`
+  })
+}

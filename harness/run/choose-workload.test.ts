@@ -1,0 +1,103 @@
+import { describe, expect, test } from 'vitest'
+import { unlimited } from '../../checkers/checker.ts'
+import { lines } from '../../checkers/testing/histories.ts'
+import { loadCatalog } from '../catalog.ts'
+import { planCheckersWithNotes, planWorkload } from '../judge/plan-workload.ts'
+import { makeVerdictRecord } from '../judge/record.ts'
+import {
+  findDefaultWorkload,
+  listWorkloadsWithClient,
+  supportedWorkloads,
+} from './choose-workload.ts'
+import { planRun } from './plan.ts'
+import type { RunRequest } from './request.ts'
+
+const catalog = await loadCatalog()
+const plan = (system: string, request: Partial<RunRequest> = {}) =>
+  planRun({ system, seed: 1, options: {}, ...request }, catalog)
+
+describe.each([...catalog.systems])('%s', (name, system) => {
+  test('has a default workload with each choice of an option', () => {
+    const choices = Object.entries(system.options).flatMap(([option, declared]) =>
+      declared.type === 'choice' ? declared.choices.map((value) => ({ [option]: value })) : [],
+    )
+    for (const options of [{}, ...choices])
+      expect(supportedWorkloads(system, catalog, { options })).toContain(
+        findDefaultWorkload(name, system, catalog, { options }),
+      )
+  })
+
+  // A hunt draws the workload before the options.
+  test('supports the same workloads with all options that a hunt draws', () => {
+    for (const [option, { drawn = [] }] of Object.entries(system.options))
+      for (const value of drawn)
+        expect(
+          supportedWorkloads(system, catalog, { options: { [option]: String(value) } }),
+        ).toEqual(supportedWorkloads(system, catalog))
+  })
+
+  if (system.program !== undefined)
+    test('is a reference system, and promises what all its workloads can judge', () => {
+      expect(supportedWorkloads(system, catalog)).toEqual(listWorkloadsWithClient(system, catalog))
+    })
+})
+
+describe('--promise', () => {
+  test('replaces the claim of a built-in system, and is part of the command that repeats the run', () => {
+    const options = { reads: 'serializable' }
+    expect(plan('etcd', { options }).claim.model).toBe('ordered-sequential')
+    const run = plan('etcd', { options, promise: 'linearizable' })
+    expect(run.claim).toEqual({ model: 'linearizable', says: 'set with --promise' })
+    expect(run.command).toContain(' --promise linearizable ')
+  })
+
+  test('chooses a default workload that can judge it', () => {
+    expect(plan('postgres').workload).toBe('register')
+    expect(plan('postgres', { promise: 'serializable' }).workload).toBe('set')
+  })
+
+  test('is refused by a workload that cannot judge it, which names those that can', () => {
+    expect(() => plan('postgres', { workload: 'bank', promise: 'eventual' })).toThrow(
+      'workload bank cannot judge the promise eventual. Workloads that can: register, set.',
+    )
+    expect(() => plan('redlock', { promise: 'causal' })).toThrow(/with another client: .*sessions/)
+  })
+})
+
+test('a register that may lose writes is judged at the level that it keeps without a loss', () => {
+  const history = lines(
+    ...['0 invoke write@0 1', '0 ok write@0 1', '0 invoke write@0 2', '0 ok write@0 2'],
+    ...['1 invoke cas@0 [1,3]', '1 ok cas@0 [1,3]', '0 invoke read@0', '0 ok read@0 3'],
+  )
+  const run = plan('redis-sentinel', { workload: 'register' })
+  const { checkers } = planWorkload(run, catalog.workloads.get('register')!)
+  expect(run.claim.model).toBe('best-effort')
+  expect(checkers.eventual!(history, unlimited).valid).toBe(true)
+  expect(checkers['linearizable-writes']!(history, unlimited).valid).toBe(false)
+})
+
+test('a stored run notes what its promise allows, and a hunt does not', () => {
+  const transaction = (process: number, type: string) =>
+    `${process} ${type} txn [["r",0,null],["r",1,null],["w",${process},1]]`
+  const history = lines(
+    ...['invoke', 'ok'].flatMap((type) => [0, 1].map((one) => transaction(one, type))),
+  )
+  const workload = catalog.workloads.get('write-skew')!
+  const judge = (promise: string, isStored: boolean) => {
+    const run = plan('postgres', { workload: 'write-skew', promise })
+    const checkers = isStored
+      ? planCheckersWithNotes(run, workload)
+      : planWorkload(run, workload).checkers
+    const verdicts = Object.entries(checkers).map(([name, check]) => [
+      name,
+      check(history, unlimited),
+    ])
+    return makeVerdictRecord('run', Object.fromEntries(verdicts), [])
+  }
+  expect(judge('snapshot-isolation', true)).toMatchObject({
+    valid: true,
+    notes: ['1 write skew, allowed at snapshot isolation'],
+  })
+  expect(judge('snapshot-isolation', false)).toMatchObject({ valid: true, notes: [] })
+  expect(judge('serializable', true)).toMatchObject({ valid: false, notes: [] })
+})

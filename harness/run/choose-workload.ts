@@ -1,0 +1,105 @@
+/** Which workloads a system can run: those for which it has a client, and that can judge what it promises. */
+
+import { consistencyModels } from '../../checkers/shared/promises.ts'
+import { type Catalog, suggestion } from '../catalog.ts'
+import { UsageError } from '../errors.ts'
+import { canJudge, findJudgedPromise } from '../judge/promise.ts'
+import { readOwnOptions } from '../options.ts'
+import type { OptionTexts } from '../plugin/options.ts'
+import type { Protocol } from '../plugin/protocol.ts'
+import type { Claim, System } from '../plugin/system.ts'
+import type { Workload } from '../plugin/workload.ts'
+
+/** What decides the promise of a run, apart from the system. */
+export interface Promising {
+  /** Absent options have their defaults. */
+  readonly options?: OptionTexts
+  /** As `--promise`; absent: the system's own claim. */
+  readonly promise?: string
+}
+
+/** The promise of a run: the user's, or else the system's. @throws UsageError for an unknown promise */
+export const findClaim = (
+  system: System,
+  { client }: Workload,
+  { options = {}, promise }: Promising,
+): Claim => {
+  const claim = system.claims(readOwnOptions(system, options))[client]!
+  if (promise === undefined) return claim
+  const model = consistencyModels.find((one) => one === promise)
+  if (model === undefined)
+    throw new UsageError(`--promise ${promise}: unknown${suggestion(promise, consistencyModels)}`)
+  const { withoutLoss: _, ...rest } = claim
+  return { ...(model === claim.model ? claim : rest), model, says: 'set with --promise' }
+}
+
+/** The workloads for which there is a client, whatever is promised. */
+export const listWorkloadsWithClient = (
+  { clients }: Pick<System | Protocol, 'clients'>,
+  { workloads }: Catalog,
+): readonly string[] =>
+  [...workloads].flatMap(([name, { client, needsPlan }]) =>
+    client in clients && needsPlan !== true ? [name] : [],
+  )
+
+/** The workloads for which the system has a client, and that can judge its promise. */
+export const supportedWorkloads = (
+  system: System,
+  catalog: Catalog,
+  promising: Promising = {},
+): readonly string[] =>
+  listWorkloadsWithClient(system, catalog).filter((name) => {
+    const workload = catalog.workloads.get(name)!
+    return canJudge(workload, findJudgedPromise(findClaim(system, workload, promising)))
+  })
+
+/** The first supported workload for the first data type that the system lists. @throws UsageError if there is none */
+export const findDefaultWorkload = (
+  name: string,
+  system: System,
+  catalog: Catalog,
+  promising: Promising = {},
+): string => {
+  const supported = supportedWorkloads(system, catalog, promising)
+  const [first] = Object.keys(system.clients).flatMap((type) =>
+    [...catalog.workloads].flatMap(([workload, { client, needsPlan }]) =>
+      client === type && (needsPlan || supported.includes(workload)) ? [workload] : [],
+    ),
+  )
+  if (first !== undefined) return first
+  const [any] = listWorkloadsWithClient(system, catalog)
+  if (any === undefined) throw new UsageError(`no workload supports ${name}`)
+  // `requireWorkload` explains why it cannot run.
+  return any
+}
+
+/** @throws UsageError if the system has no client for the workload, or the workload cannot judge the promise */
+export const requireWorkload = (
+  names: { readonly system: string; readonly workload: string },
+  system: System,
+  catalog: Catalog,
+  promising: Promising,
+): void => {
+  const workload = catalog.workloads.get(names.workload)!
+  if (!(workload.client in system.clients))
+    throw new UsageError(
+      `workload ${names.workload} needs a client for the data type ${workload.client}, which ${names.system} does not have. ` +
+        `Workloads for ${names.system}: ${listWorkloadsWithClient(system, catalog).join(', ')}`,
+    )
+  const promise = findJudgedPromise(findClaim(system, workload, promising))
+  if (canJudge(workload, promise)) return
+  const own = supportedWorkloads(system, catalog, { ...promising, promise })
+  const all = workload.client === 'program' ? catalog.programWorkloads : catalog.workloads
+  const others = [...all].flatMap(([name, other]) =>
+    other.promises !== undefined && canJudge(other, promise) ? [name] : [],
+  )
+  const advice =
+    own.length > 0
+      ? `Workloads that can: ${own.join(', ')}`
+      : `Workloads that can, with another client: ${others.join(', ')}`
+  const levels = Object.keys(workload.promises ?? {}).join(', ')
+  throw new UsageError(
+    `workload ${names.workload} cannot judge the promise ${promise}. ${advice}. ` +
+      `Or set --promise to one that it judges: ${levels}`,
+  )
+}

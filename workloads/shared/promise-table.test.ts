@@ -1,0 +1,219 @@
+/** Every workload under every promise that it accepts, against stores that keep exactly one promise. */
+import { describe, expect, test } from 'vitest'
+import { unlimited, type Verdict, worst } from '../../checkers/checker.ts'
+import { History, type HistoryEvent } from '../../checkers/history/history.ts'
+import {
+  type ConsistencyModel,
+  consistencyModels,
+  implies,
+} from '../../checkers/shared/promises.ts'
+import { loadCatalog } from '../../harness/catalog.ts'
+import { defaultsOf } from '../../harness/define.ts'
+import {
+  done,
+  milliseconds,
+  phases,
+  stagger,
+  stream,
+  timeLimit,
+} from '../../harness/generators/index.ts'
+import { type Call, type Generator, type Key, random, type Workload } from '../../harness/index.ts'
+import { canJudge, findLevel } from '../../harness/judge/promise.ts'
+import { simulate } from '../../harness/testing/simulate.ts'
+import { fileStores, outboxStores, queueStores, watchStores } from '../testing/message-stores.ts'
+import { counterStores, registerStores, setStores } from '../testing/object-stores.ts'
+import type { Stores } from '../testing/store.ts'
+import {
+  bankStores,
+  listStores,
+  predicateStores,
+  rowStores,
+} from '../testing/transaction-stores.ts'
+
+const catalog = await loadCatalog()
+const workloads = new Map<string, Workload>([
+  ...catalog.workloads,
+  ...[...catalog.programWorkloads].map(([name, one]) => [`program ${name}`, one] as const),
+])
+
+/** By the data type of a workload, or the name of one for programs. */
+const storesByType: Readonly<Record<string, Stores>> = {
+  register: registerStores,
+  'read-write': registerStores,
+  session: registerStores,
+  set: setStores,
+  'list-append': listStores,
+  'rw-register': rowStores,
+  bank: bankStores,
+  predicate: predicateStores,
+  queue: queueStores,
+  delivery: outboxStores,
+  file: fileStores,
+  watch: watchStores,
+  'program g-set': setStores,
+  'program g-counter': counterStores,
+  'program pn-counter': counterStores,
+}
+const findStores = (name: string): Stores | undefined =>
+  storesByType[name] ?? storesByType[workloads.get(name)!.client]
+
+/** Short runs need many keys, frequent reads and short waits. */
+const OPTIONS = {
+  'threads-per-key': 2,
+  'adds-per-read': 2,
+  'settle-ms': 600,
+  'grace-ms': 600,
+  'watch-ms': 20,
+  'load-ms': 0,
+  compact: 2,
+}
+/** Many short keys show wrong final values; long ones are still in flux when the final reads begin. */
+const OPS_PER_KEY = [12, 4, 150]
+const THREADS = 4
+const RUN_MS = 700
+/** Anomalies of transactions take long to minimize, and a short run has enough of them. */
+const TRANSACTIONS_MS = 70
+const MAX_SEEDS = 200
+
+const planAt = (workload: Workload, claimed: string, seed: number) =>
+  workload.plan({
+    random: random(seed),
+    threads: THREADS,
+    options: {
+      ...defaultsOf(workload.options),
+      ...OPTIONS,
+      'ops-per-key': OPS_PER_KEY[seed % OPS_PER_KEY.length]!,
+    },
+    claimed,
+    level: findLevel(workload, claimed)!,
+  })
+
+/** The history of a run under a promise, with its final reads. */
+const record = async (workload: Workload, promise: string, store: Stores[string], seed: number) => {
+  const { generator, final = done, observe } = planAt(workload, promise, seed)
+  const keys = new Set<Key>()
+  const readFinalState: Generator = {
+    step: (context) => (typeof final === 'function' ? final([...keys]) : final).step(context),
+    update: () => readFinalState,
+  }
+  // Clients that are always busy never make two calls without overlap.
+  const gapMs = seed % 4 === 3 ? 10 : 4
+  const runMs = ['list-append', 'rw-register'].includes(workload.client) ? TRANSACTIONS_MS : RUN_MS
+  const main = timeLimit(milliseconds(runMs), stagger(milliseconds(gapMs), stream(seed), generator))
+  const history = await simulate<Call>({
+    threads: THREADS,
+    generator: phases(main, readFinalState),
+    safe: workload.safe,
+    invoke: store(random(seed).fork('store')),
+    onEvent: (event) => {
+      if (event.key !== undefined) keys.add(event.key)
+      observe?.(event)
+    },
+  })
+  const last = history.event(history.length - 1)
+  const value = { kind: 'phase', phase: 'end' }
+  const end = {
+    process: 'nemesis',
+    type: 'info',
+    f: 'observe',
+    value,
+    time: last.time,
+    index: last.index + 1,
+  }
+  return History.from([...history, end as HistoryEvent])
+}
+
+/** Without `stats`, which asks whether the run did enough. */
+const judge = (workload: Workload, promise: string, history: History): readonly Verdict[] =>
+  Object.entries(planAt(workload, promise, 1).checkers).flatMap(([name, check]) =>
+    name === 'stats' ? [] : [check(history, unlimited)],
+  )
+
+const isValid = ({ valid }: Verdict): boolean => valid === true
+
+const isViolation = (verdicts: readonly Verdict[]): boolean =>
+  worst(verdicts.map(({ valid }) => valid)) === false
+
+const listAccepted = (workload: Workload) =>
+  consistencyModels.filter((one) => canJudge(workload, one))
+const listLevels = ({ promises = {} }: Workload) => Object.keys(promises) as ConsistencyModel[]
+
+describe.each([...workloads.keys()])('the row of %s', (name) => {
+  const workload = workloads.get(name)!
+  const levels = listLevels(workload)
+
+  test('names each level after one of its promises, and judges no promise below a weaker one', () => {
+    if (name !== 'commands') expect(levels).not.toEqual([])
+    for (const level of levels) expect(findLevel(workload, level)).toBe(level)
+    const rank = (promise: string) =>
+      levels.indexOf(findLevel(workload, promise) as ConsistencyModel)
+    const accepted = listAccepted(workload)
+    const inversions = accepted.flatMap((one) =>
+      accepted
+        .filter((other) => implies(one, other) && rank(one) > rank(other))
+        .map((other) => [one, other]),
+    )
+    expect(inversions).toEqual([])
+  })
+
+  // With one level, all promises get the same checkers, which the stored findings and the workload's own tests cover.
+  test('has stores in this test if it has several levels', () => {
+    const isSame = ([other, { plan, promises }]: readonly [string, Workload]): boolean =>
+      plan === workload.plan && promises === workload.promises && findStores(other) !== undefined
+    expect(levels.length <= 1 || [...workloads].some(isSame)).toBe(true)
+  })
+})
+
+describe.each([...workloads.keys()].filter(findStores))('%s', (name) => {
+  const workload = workloads.get(name)!
+  const stores = findStores(name)!
+  const accepted = listAccepted(workload)
+  const levels = listLevels(workload)
+
+  test('passes every promise that a store keeps, and no stronger promise passes what a weaker one fails', async () => {
+    for (const [seed, [kept, store]] of Object.entries(stores).entries()) {
+      const strongest = accepted.find((promise) => implies(kept, promise)) ?? accepted.at(-1)!
+      const history = await record(workload, strongest, store, seed)
+      const verdicts = new Map(accepted.map((one) => [one, judge(workload, one, history)]))
+      for (const [promise, all] of verdicts) {
+        const about = `a store that keeps ${kept}, under ${promise}`
+        if (implies(kept, promise)) {
+          expect(isViolation(all), about).toBe(false)
+          // A weaker promise may need later final reads.
+          const own = all.every(isValid)
+            ? all
+            : judge(workload, promise, await record(workload, promise, store, seed))
+          expect(
+            own.filter((verdict) => !isValid(verdict)),
+            about,
+          ).toEqual([])
+        }
+        const failed = accepted.filter(
+          (one) => implies(promise, one) && isViolation(verdicts.get(one)!),
+        )
+        if (failed.length > 0) expect(isViolation(all), `${about}: fails ${failed}`).toBe(true)
+      }
+    }
+  })
+
+  /** The strongest of the weaker levels; below the last level, a store that breaks every promise. */
+  const listNextWeaker = (level: ConsistencyModel): readonly string[] => {
+    const others = levels.filter((other) => other !== level && implies(level, other))
+    const next = others.filter(
+      (one) => !others.some((other) => other !== one && implies(other, one)),
+    )
+    const below = level === 'read-committed' ? 'read-uncommitted' : 'nothing'
+    return next.length > 0 ? next : Object.keys(stores).filter((kept) => kept === below)
+  }
+  const pairs = levels.flatMap((level) =>
+    listNextWeaker(level).map((kept) => [level, kept] as const),
+  )
+
+  test.each(pairs)('under %s fails a store that keeps only %s', async (level, kept) => {
+    for (let seed = 1; seed <= MAX_SEEDS; seed++) {
+      const history = await record(workload, level, stores[kept]!, seed)
+      if (isViolation(judge(workload, level, history))) return
+    }
+    expect.fail(`no violation with ${MAX_SEEDS} seeds`)
+  })
+})

@@ -1,0 +1,107 @@
+/** How the workloads of registers judge a level of `promiseTable.registers`, and which final reads it needs. */
+import causalConvergence from '../../checkers/causal-convergence.ts'
+import consistentPrefix from '../../checkers/consistent-prefix.ts'
+import { eventualWith } from '../../checkers/eventual.ts'
+import type { HistoryEvent } from '../../checkers/history/history.ts'
+import { linearizableWrites } from '../../checkers/linearizable/writes.ts'
+import { linearizable } from '../../checkers/linearizable.ts'
+import type { Model } from '../../checkers/model.ts'
+import { sequential } from '../../checkers/sequential.ts'
+import { implies } from '../../checkers/shared/promises.ts'
+import { atLevel } from '../../checkers/spectrum/at-level.ts'
+import { milliseconds, readKeys, untilAgreed } from '../../harness/generators/index.ts'
+import type { Checker, Key, Plan, RegisterCall } from '../../harness/index.ts'
+import { listReads } from './keys.ts'
+import type { promiseTable } from './promise-table.ts'
+
+export type RegisterLevel = keyof typeof promiseTable.registers
+
+/** Every level includes that the replicas converge on a value which loses no acknowledged write. */
+export const checkRegisters = (
+  level: RegisterLevel,
+  model: Model,
+): Readonly<Record<string, Checker>> => {
+  // With repeated values, a level may be undecided although a stronger one holds.
+  const decide = (name: string, check: Checker | string) => ({
+    [name]: atLevel(name, check as Checker, model),
+  })
+  const eventual = eventualWith({ order: findWriteOrder(level) })
+  const writes = model.registers?.cas ? { 'linearizable-writes': linearizableWrites(model) } : {}
+  switch (level) {
+    case 'linearizable':
+      return { linearizable: linearizable(model) }
+    case 'ordered-sequential':
+      return { ...decide('sequential', sequential(model)), eventual, ...writes }
+    case 'sequential':
+      return { ...decide('sequential', sequential(model)), eventual }
+    case 'causal':
+      return { ...decide('causal-convergence', causalConvergence.against(model)), eventual }
+    case 'linearizable-writes':
+      return { eventual, ...writes }
+    case 'consistent-prefix':
+      return { ...decide('consistent-prefix', consistentPrefix.against(model)), eventual }
+    case 'eventual':
+      return { eventual }
+  }
+}
+
+/** Which writes the final value must not be older than: all earlier ones, or those of processes that had seen it. */
+const findWriteOrder = (level: RegisterLevel) =>
+  implies(level, 'linearizable-writes') ? 'realtime' : 'session'
+
+/** Reads every key at every node. If the level lets reads lag, keys are read again until they are up to date. */
+export const planFinalReads = <C extends RegisterCall>(
+  level: RegisterLevel,
+  settleMs: number,
+): Pick<Plan<C>, 'final' | 'observe'> => {
+  if (level === 'linearizable') return { final: (keys) => readKeys(listReads(keys) as C[]) }
+  const overwritten = new OverwrittenValues(findWriteOrder(level))
+  return {
+    observe: (event) => overwritten.observe(event),
+    final: (keys) =>
+      untilAgreed<C>({
+        reads: listReads(keys) as C[],
+        seen: String,
+        countMissing: (value, key) => (overwritten.has(key, value) ? 1 : 0),
+        withinNs: milliseconds(settleMs),
+        readRound: readKeys,
+      }),
+  }
+}
+
+/** The values that acknowledged writes have replaced: a replica that returns one is late, or has lost a write. */
+class OverwrittenValues {
+  private readonly byKey = new Map<Key | undefined, Set<unknown>>()
+  /** The values that the next write replaces: by key, and for the order `session` also by process. */
+  private readonly known = new Map<string, Set<unknown>>()
+  /** By process: the values that its open write replaces if it is acknowledged. */
+  private readonly replacing = new Map<unknown, readonly unknown[]>()
+
+  constructor(private readonly order: 'realtime' | 'session') {}
+
+  has(key: Key | undefined, value: unknown): boolean {
+    return this.byKey.get(key)?.has(value) ?? false
+  }
+
+  observe(event: HistoryEvent<RegisterCall>): void {
+    const { type, process, key } = event
+    const scope = this.order === 'session' ? `${process} ${key}` : String(key)
+    const known = this.known.get(scope) ?? new Set()
+    this.known.set(scope, known)
+    if (type === 'invoke') this.replacing.set(process, event.f === 'read' ? [] : [...known])
+    if (type === 'fail' && event.f === 'cas' && event.value.length === 3) known.add(event.value[2])
+    if (type !== 'ok') return
+    const value = event.f === 'cas' ? event.value[1] : event.value
+    if (event.f !== 'read') {
+      const overwritten = this.byKey.get(key) ?? new Set<unknown>([null])
+      this.byKey.set(key, overwritten)
+      for (const earlier of this.replacing.get(process) ?? []) {
+        overwritten.add(earlier)
+        known.delete(earlier)
+      }
+      if (event.f === 'cas') overwritten.add(event.value[0])
+      overwritten.delete(value)
+    }
+    known.add(value)
+  }
+}

@@ -1,0 +1,56 @@
+/** How the workloads of grow-only sets judge a level of `promiseTable.set`, and how they read the set in the end. */
+import { type OrderRule, orderRules } from '../../checkers/set/order.ts'
+import { setWith } from '../../checkers/set.ts'
+import { milliseconds, unordered, untilAgreed } from '../../harness/generators/index.ts'
+import type { Checker, Generator, Plan, SetCall } from '../../harness/index.ts'
+import type { promiseTable } from './promise-table.ts'
+
+type SetLevel = keyof typeof promiseTable.set
+
+const causal = [
+  'read-your-writes',
+  'monotonic-reads',
+  'monotonic-writes',
+  'writes-follow-reads',
+] as const
+
+const orders: Readonly<Record<SetLevel, readonly OrderRule[]>> = {
+  // The other rules hold if no read is stale.
+  linearizable: ['long-fork', 'causal-reverse', 'writes-follow-reads'],
+  'ordered-sequential': orderRules,
+  sequential: [...causal, 'long-fork'],
+  causal,
+  'linearizable-writes': ['causal-reverse'],
+  'consistent-prefix': ['monotonic-reads', 'monotonic-writes', 'long-fork'],
+  serializable: ['long-fork'],
+  eventual: [],
+}
+
+export const checkSet = (level: SetLevel): Checker =>
+  setWith({ linearizable: level === 'linearizable', order: orders[level] })
+
+/** Every thread reads the set until all see the same, with every acknowledged element, or the time is over. */
+export const planFinalReads = (
+  level: SetLevel,
+  settleMs: number,
+): Required<Pick<Plan<SetCall>, 'observe'>> & { readonly final: Generator<SetCall> } => {
+  const acknowledged = new Set<number>()
+  return {
+    observe: ({ type, f, value }) => {
+      if (type === 'ok' && f === 'add') acknowledged.add(value)
+    },
+    final: untilAgreed<SetCall>({
+      reads: [{ f: 'read', value: null }],
+      seen: (elements) => unordered(elements as readonly number[]),
+      countMissing: (elements) => countMissing(acknowledged, elements as readonly number[]),
+      withinNs: milliseconds(settleMs),
+      isLateWrong: level === 'linearizable',
+    }),
+  }
+}
+
+/** How many of the expected elements a list lacks. */
+export const countMissing = (expected: Iterable<number>, list: readonly number[]): number => {
+  const found = new Set(list)
+  return [...expected].filter((element) => !found.has(element)).length
+}

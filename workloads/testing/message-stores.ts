@@ -1,0 +1,83 @@
+/** For tests: queues, outboxes, files and watches that deliver late, twice or not at all. */
+import type { Mutation } from '../../checkers/file-contents.ts'
+import { DefiniteError } from '../../harness/index.ts'
+import { LAG_MS, type Store, type Stores, toStore } from './store.ts'
+import { type Mistake, WatchServer } from './watch-server.ts'
+
+interface Behaviour {
+  /** How long a message takes, ms. */
+  readonly lagMs: number
+  /** How often every fifth message arrives. */
+  readonly copies: number
+}
+
+const behaviours: Readonly<Record<string, Behaviour>> = {
+  linearizable: { lagMs: 0, copies: 1 },
+  'exactly-once': { lagMs: LAG_MS, copies: 1 },
+  'at-least-once': { lagMs: LAG_MS, copies: 2 },
+  nothing: { lagMs: 0, copies: 0 },
+}
+
+const defineStores = (create: (behaviour: Behaviour) => Store): Stores =>
+  Object.fromEntries(
+    Object.entries(behaviours).map(([promise, behaviour]) => [promise, () => create(behaviour)]),
+  )
+
+const copy = <T>(message: T, id: number, { copies }: Behaviour): T[] =>
+  Array(id % 5 === 0 ? copies : 1).fill(message)
+
+export const queueStores = defineStores((behaviour) => {
+  const queue: { readonly value: unknown; readonly dueMs: number }[] = []
+  return toStore(({ f, value }, _, nowMs) => {
+    if (f === 'dequeue') return queue[0] && queue[0].dueMs <= nowMs ? queue.shift()!.value : null
+    queue.push(...copy({ value, dueMs: nowMs + behaviour.lagMs }, value as number, behaviour))
+    return value
+  })
+})
+
+export const outboxStores = defineStores((behaviour) => {
+  const changes: { readonly key: unknown; readonly id: number; readonly dueMs: number }[] = []
+  return toStore(({ f, key, value }, _, nowMs) => {
+    if (f === 'read') {
+      const own = changes.filter((one) => one.key === key)
+      const due = own.filter(({ dueMs }) => dueMs <= nowMs)
+      return {
+        committed: own.map(({ id }) => id),
+        delivered: due.flatMap(({ id }) => copy(id, id, behaviour)),
+      }
+    }
+    const { id, rollsBack } = value as { id: number; rollsBack?: true }
+    if (rollsBack) throw new DefiniteError('rolled back')
+    changes.push({ key, id, dueMs: nowMs + behaviour.lagMs })
+    return value
+  })
+})
+
+export const fileStores = defineStores((behaviour) => {
+  const mutations: (Required<Mutation> & { readonly key: unknown; readonly dueMs: number })[] = []
+  const read = (key: unknown, nowMs: number): readonly (number | null)[] => {
+    const cells: number[] = []
+    for (const { record, size, offset, ...one } of mutations)
+      if (one.key === key && one.dueMs <= nowMs)
+        for (let cell = offset; cell < offset + size; cell++) cells[cell] = record
+    return Array.from(cells, (cell) => cell ?? null)
+  }
+  return toStore(({ f, key, value }, _, nowMs) => {
+    if (f === 'read') return read(key, nowMs)
+    const asked = value as Mutation
+    const place = () => asked.offset ?? read(key, Number.POSITIVE_INFINITY).length
+    const offset = place()
+    for (const one of copy(asked, asked.record, behaviour))
+      mutations.push({ ...one, offset: place(), key, dueMs: nowMs + behaviour.lagMs })
+    return { ...asked, offset }
+  })
+})
+
+const serveWatches = (mistake?: Mistake) => () => new WatchServer(mistake).invoke as Store
+
+export const watchStores: Stores = {
+  linearizable: serveWatches(),
+  eventual: serveWatches('stale-reads'),
+  'best-effort': serveWatches('drops'),
+  nothing: serveWatches('rewinds'),
+}

@@ -1,0 +1,75 @@
+/** For tests: a watch server in memory, correct or with a mistake of a real system. */
+import type { WatchCall, WatchedChange, WatchNotice } from '../../harness/index.ts'
+import type { Reaction } from '../../harness/testing/simulate.ts'
+
+export type Mistake =
+  | 'rewinds'
+  | 'ignores-future'
+  | 'forgets-deletes'
+  | 'goes-silent'
+  | 'early-progress'
+  | 'stale-reads'
+  | 'drops'
+
+export class WatchServer {
+  private readonly log: (readonly [revision: number, changes: readonly WatchedChange[]])[] = []
+  private readonly keys = new Set<string>()
+  private revision = 1
+  private compacted = 0
+  /** By client: the first revision that its watch reports next. */
+  private readonly watches = new Map<number, { start: number; next: number; calls: number }>()
+
+  constructor(private readonly mistake?: Mistake) {}
+
+  readonly invoke = (call: WatchCall, client: number): Reaction<WatchCall> => {
+    switch (call.f) {
+      case 'write': {
+        const changes = call.value.changes.filter(([key, to]) => to !== null || this.keys.has(key))
+        for (const [key, to] of changes) this.keys[to === null ? 'delete' : 'add'](key)
+        if (changes.length === 0) return { afterMs: 1, value: { changes } }
+        this.log.push([++this.revision, changes])
+        return { afterMs: 1, value: { changes, revision: this.revision } }
+      }
+      case 'read':
+        return { afterMs: 1, value: this.mistake === 'stale-reads' ? 1 : this.revision }
+      case 'compact':
+        this.compacted = call.value
+        return { afterMs: 1 }
+      case 'load':
+        this.revision += 100
+        return { afterMs: call.value }
+      case 'watch':
+        return { afterMs: call.value.forMs, value: this.watch(call.value, client) }
+    }
+  }
+
+  private watch(asked: (WatchCall & { f: 'watch' })['value'], client: number) {
+    const { mistake, compacted } = this
+    if (asked.from !== undefined) {
+      const start = asked.from ?? this.revision + 1
+      this.watches.set(client, { start, next: start, calls: 0 })
+    }
+    const watch = this.watches.get(client)!
+    const from = watch.next
+    if (from < compacted) return { ...asked, from, notices: [], compacted }
+    const isOld = ++watch.calls === 5
+    const isSilent = mistake === 'goes-silent' && watch.calls > 1
+    const start =
+      (mistake === 'rewinds' && isOld) || (mistake === 'ignores-future' && from > this.revision + 1)
+        ? compacted
+        : from
+    const notices: WatchNotice[] = this.log
+      .filter(([revision]) => revision >= start && !isSilent)
+      .filter(([revision]) => mistake !== 'drops' || revision % 7 !== 0)
+      .map(([revision, changes]) => [
+        revision,
+        mistake === 'forgets-deletes' && revision === compacted
+          ? changes.filter(([, to]) => to !== null)
+          : changes,
+      ])
+    const last = notices.at(-1)?.[0] ?? 0
+    watch.next = Math.max(from, last + 1)
+    if (asked.progress) notices.splice(mistake === 'early-progress' ? 0 : notices.length, 0, [last])
+    return { ...asked, start: watch.start, from, notices }
+  }
+}
