@@ -36,7 +36,8 @@ const table = `
 redis-partition | violation | redis-sentinel --workload set --faults partition
 redis-quiet | valid | redis-sentinel --workload set
 etcd-faults | valid | etcd --workload register --faults partition,kill,pause
-etcd-serializable | violation | etcd --workload register --faults partition --option reads=serializable
+etcd-serializable | violation | etcd --workload register --faults partition --option reads=serializable --promise linearizable
+etcd-serializable-promised | valid | etcd --workload register --faults partition --option reads=serializable
 redlock-clocks | violation | redlock --workload lock --faults clock-jump
 redlock-stall | violation | redlock --workload lock --option stall-ms=3000 --option lease=ignored
 redlock-stall-obeyed | valid | redlock --workload lock --option stall-ms=3000
@@ -45,7 +46,8 @@ etcd-lock | violation | etcd --workload set --faults pause --nodes 3 --option se
 etcd-lock-fenced | valid | etcd --workload set --faults pause --nodes 3 --option set=fenced --operation-timeout 15
 nats-cas | violation | nats --workload register
 nats-faults | valid | nats --workload set --faults partition,kill,pause
-zookeeper-plain | violation | zookeeper --workload register --faults partition --option reads=plain
+zookeeper-plain | violation | zookeeper --workload register --faults partition --option reads=plain --promise linearizable
+zookeeper-plain-promised | valid | zookeeper --workload register --faults partition --option reads=plain
 zookeeper-faults | valid | zookeeper --workload register --faults partition,kill,pause
 postgres-power-fsync-off | violation | postgres --workload set --faults lose-unsynced --option fsync=off
 postgres-power | valid | postgres --workload set --faults lose-unsynced
@@ -54,23 +56,23 @@ postgres-read-committed | keeps read-committed, breaks snapshot-isolation | post
 postgres-repeatable-read | keeps snapshot-isolation, breaks repeatable-read | postgres --workload list-append --faults kill,pause --option isolation=repeatable-read
 postgres-serializable | keeps serializable | postgres --workload list-append --faults kill,pause --option isolation=serializable
 postgres-serializable-rows | keeps serializable | postgres --workload list-append --faults kill,pause --option isolation=serializable --option lists=rows
-postgres-write-skew | violation | postgres --workload write-skew --option isolation=repeatable-read
+postgres-write-skew | violation | postgres --workload write-skew --option isolation=repeatable-read --promise serializable
 postgres-write-skew-serializable | valid | postgres --workload write-skew --option isolation=serializable
-postgres-predicate | violation | postgres --workload predicate --option isolation=repeatable-read
+postgres-predicate | violation | postgres --workload predicate --option isolation=repeatable-read --promise serializable
 postgres-predicate-serializable | valid | postgres --workload predicate --option isolation=serializable
-postgres-bank | violation | postgres --workload bank
+postgres-bank | violation | postgres --workload bank --promise snapshot-isolation
 postgres-bank-snapshots | valid | postgres --workload bank --option isolation=repeatable-read
 mariadb-bank | violation | mariadb --workload bank
 patroni-isolated | violation | postgres-replicated --workload set ${longIsolation}
 patroni-isolated-synchronous | valid | postgres-replicated --workload set ${longIsolation} --option replication=synchronous
 patroni-cancelled | violation | postgres-replicated --workload set ${longIsolation} ${cancelled} --option warnings=ignored
 patroni-cancelled-heeded | valid | postgres-replicated --workload set ${longIsolation} ${cancelled}
-patroni-standby-reads | violation | postgres-replicated --workload register --option reads=standby
-patroni-primary-reads | valid | postgres-replicated --workload register
-patroni-long-fork | violation | postgres-replicated ${allWait} --option reads=own
-patroni-long-fork-primary | valid | postgres-replicated ${allWait}
-patroni-long-fork-some-wait | violation | postgres-replicated ${someWait} --option reads=own
-patroni-long-fork-some-wait-primary | valid | postgres-replicated ${someWait}
+patroni-standby-reads | violation | postgres-replicated --workload register --option reads=standby --promise linearizable
+patroni-primary-reads | valid | postgres-replicated --workload register --promise linearizable
+patroni-long-fork | violation | postgres-replicated ${allWait} --option reads=own --promise snapshot-isolation
+patroni-long-fork-primary | valid | postgres-replicated ${allWait} --promise snapshot-isolation
+patroni-long-fork-some-wait | violation | postgres-replicated ${someWait} --option reads=own --promise snapshot-isolation
+patroni-long-fork-some-wait-primary | valid | postgres-replicated ${someWait} --promise snapshot-isolation
 mariadb-repeatable-read | keeps read-committed, breaks repeatable-read | mariadb --workload list-append --faults kill,pause
 mariadb-snapshots | keeps snapshot-isolation, breaks repeatable-read | mariadb --workload list-append --faults kill,pause --option snapshot-isolation=on
 mariadb-serializable | keeps serializable | mariadb --workload list-append --faults kill,pause --option isolation=serializable
@@ -84,10 +86,10 @@ galera-power-flush-2 | violation | galera --workload set --faults lose-unsynced 
 galera-power | valid | galera --workload set --faults lose-unsynced
 etcd-lists | keeps strict-serializable | etcd --workload list-append --faults partition,kill,pause
 etcd-lists-serializable | keeps serializable, breaks strict-serializable | etcd --workload list-append --faults partition --option reads=serializable
-redis-lists | keeps strict-serializable | redis-sentinel --workload list-append --option transactions=lua
-redis-lists-replica | keeps serializable, breaks strict-serializable | redis-sentinel --workload list-append --option transactions=lua --option reads=replica
-redis-lists-partition | breaks read-committed | redis-sentinel --workload list-append --faults partition ${longLists}
-redis-lists-quiet | keeps strict-serializable | redis-sentinel --workload list-append ${longLists}
+redis-lists | keeps strict-serializable | redis-sentinel --workload list-append --option transactions=lua --promise strict-serializable
+redis-lists-replica | keeps serializable, breaks strict-serializable | redis-sentinel --workload list-append --option transactions=lua --option reads=replica --promise serializable
+redis-lists-partition | breaks read-committed | redis-sentinel --workload list-append --faults partition ${longLists} --promise read-committed
+redis-lists-quiet | keeps strict-serializable | redis-sentinel --workload list-append ${longLists} --promise strict-serializable
 etcd-power | valid | etcd --workload set --faults lose-unsynced
 etcd-watch | violation | etcd ${watches} --version 3.4.23 --nodes 3
 etcd-watch-repaired | valid | etcd ${watches} --version 3.5.30 --nodes 3
