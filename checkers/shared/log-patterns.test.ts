@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../checker.ts'
-import { findLogPatterns, type LogLine } from './log-patterns.ts'
+import { findLoggedError, findLogPatterns, type LogLine } from './log-patterns.ts'
 
 const lines = (...text: readonly string[]): readonly LogLine[] =>
   text.map((line, at) => ({ node: 'n1', file: 'db.log', number: at + 1, text: line }))
@@ -71,4 +71,63 @@ test('of many lines the first is shown, and a long one is cut', () => {
 test('the limits end the search', () => {
   const endless = lines(...Array.from({ length: 5000 }, () => 'panic: x'))
   expect(findLogPatterns(endless, { exceeded: () => 'beyond the time limit' })).toEqual([])
+})
+
+describe('exceptions', () => {
+  const traceback = (exception: string): readonly string[] => [
+    'Traceback (most recent call last):',
+    '  File "/app/server.py", line 9, in serve',
+    '    self.wfile.write(text)',
+    exception,
+  ]
+  const noSpace = 'OSError: [Errno 28] No space left on device'
+  const deadThread = ['Exception in thread Thread-1 (_autoTickThread):', ...traceback(noSpace)]
+  const clientLeft = [...traceback('BrokenPipeError: [Errno 32] Broken pipe'), '-'.repeat(40)]
+  const nodeCrash = (...error: readonly string[]): readonly string[] => [
+    'Error: handled, and only logged',
+    'file:///app/node.mjs:7',
+    '    throw error',
+    '    ^',
+    ...error,
+    '',
+    'Node.js v20.19.0',
+  ]
+
+  test.each([
+    ['a thread of Python', [...deadThread, ...clientLeft], noSpace],
+    ['the main thread of Python', ['up', ...traceback('AssertionError')], 'AssertionError'],
+    ['Node', nodeCrash('', 'TypeError: no log', '    at f (node.mjs:7:5)'), 'TypeError: no log'],
+    ['Node, with a text as the error', nodeCrash('no log'), 'no log'],
+    ['Go', ['panic: no log', 'goroutine 1 [running]:', 'exit status 2'], 'panic: no log'],
+    [
+      'Rust',
+      ["thread 'main' panicked at src/main.rs:4:5:", 'no log', 'note: run with RUST_BACKTRACE=1'],
+      "thread 'main' panicked at src/main.rs:4:5: no log",
+    ],
+    [
+      'Java',
+      ['Exception in thread "raft" java.io.IOException: no log', '\tat Raft.run'],
+      'Exception in thread "raft" java.io.IOException: no log',
+    ],
+  ])('an uncaught one in %s is preferred to the last line', (_, output, logLine) => {
+    expect(findLoggedError(output, true)).toEqual({ logLine, isFatal: true })
+  })
+
+  test('without one, a process that has ended is explained by its last line', () => {
+    const output = [...traceback('KeyError: 1'), ...Array(5).fill('serving'), 'lease lost', '']
+    expect(findLoggedError(output, true)).toEqual({ logLine: 'lease lost', isFatal: false })
+  })
+
+  test('a process that runs is explained by a dead thread, and never by a client that left', () => {
+    expect(findLoggedError([...clientLeft, ...deadThread, ...clientLeft], false)?.logLine).toBe(
+      noSpace,
+    )
+    expect(findLoggedError([...clientLeft, 'serving'], false)).toBeUndefined()
+  })
+
+  test('only an uncaught one becomes a note', () => {
+    expect(find(...clientLeft, ...deadThread)).toEqual([
+      `uncaught-exception: 1 line in the logs; first n1, db.log:10: ${noSpace}`,
+    ])
+  })
 })

@@ -1,8 +1,9 @@
 /**
- * Finds lines in the logs of nodes that no healthy program prints: panics, data races, failed assertions, lack of memory.
- * Like Jepsen's `log-file-pattern`, with a list of patterns instead of one.
+ * Finds lines in the logs of nodes that no healthy program prints: panics, uncaught exceptions, data races, failed
+ * assertions, lack of memory. Like Jepsen's `log-file-pattern`, with a list of patterns instead of one.
  */
 import type { Limits } from '../checker.ts'
+import { ExceptionReader } from './exceptions.ts'
 import { pluralize } from './format.ts'
 
 /** One line of a node's log. */
@@ -13,6 +14,8 @@ export interface LogLine {
   readonly number: number
   readonly text: string
 }
+
+const UNCAUGHT = 'uncaught-exception'
 
 /** The first pattern that a line matches names it, so the more specific ones come first. */
 const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] = [
@@ -52,23 +55,90 @@ const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] =
     pattern:
       /SIGSEGV|segmentation (fault|violation)|SIGBUS|SIGABRT|REDIS BUG REPORT START|crashed by signal/i,
   },
+  { name: UNCAUGHT, pattern: /^Exception in thread ".*" \S/ },
 ]
+
+/** A program may go on after it has logged these. */
+const SURVIVABLE = ['data-race', 'corruption']
+
+const LONGEST_QUOTE = 200
+
+const quote = (text: string): string =>
+  text.length <= LONGEST_QUOTE ? text.trim() : `${text.slice(0, LONGEST_QUOTE - 1).trim()}…`
+
+const matchPattern = (text: string): string | undefined =>
+  patterns.find(({ pattern }) => pattern.test(text))?.name
 
 /** One note for each kind of line, with the first of them; none where the limits end the search. O(lines × patterns) */
 export const findLogPatterns = (lines: Iterable<LogLine>, limits: Limits): readonly string[] => {
   const found = new Map<string, { readonly first: LogLine; count: number }>()
+  const readers = new Map<string, ExceptionReader>()
   let read = 0
   for (const line of lines) {
     if (++read % 4096 === 0 && limits.exceeded(0) !== undefined) return []
-    const match = patterns.find(({ pattern }) => pattern.test(line.text))
-    if (match === undefined) continue
-    const known = found.get(match.name)
-    if (known === undefined) found.set(match.name, { first: line, count: 1 })
+    if (!readers.has(line.file)) readers.set(line.file, new ExceptionReader())
+    const exception = readers.get(line.file)!.read(line.text)
+    const name = exception?.isUncaught ? UNCAUGHT : matchPattern(line.text)
+    if (name === undefined) continue
+    const known = found.get(name)
+    const text = exception?.text ?? line.text
+    if (known === undefined) found.set(name, { first: { ...line, text }, count: 1 })
     else known.count++
   }
   return [...found].map(([name, { first, count }]) => {
     const { node, file, number, text } = first
-    const shown = text.length <= 200 ? text.trim() : `${text.slice(0, 199).trim()}…`
-    return `${name}: ${pluralize(count, 'line')} in the logs; first ${node}, ${file}:${number}: ${shown}`
+    return `${name}: ${pluralize(count, 'line')} in the logs; first ${node}, ${file}:${number}: ${quote(text)}`
   })
 }
+
+/** The line of a log that best explains why a node failed. */
+export interface LoggedError {
+  readonly logLine: string
+  /** Whether it shows a defect that ends a thread or a process, such as a panic or an uncaught exception. */
+  readonly isFatal: boolean
+}
+
+/** Every server logs these when clients time out. */
+const CLIENT_LEFT = /^(BrokenPipeError|ConnectionResetError|ConnectionAbortedError)\b/
+
+/** An exception of Python's main thread has no mark, but it is followed by at most so many lines. */
+const LAST_WORDS = 3
+
+/**
+ * Finds the first fatal error in the output of one process; failing that, its last other error. What follows a fatal
+ * error is usually a consequence or a stack dump. O(lines × patterns)
+ * @param hasEnded whether the process has ended; then its last line is better than nothing
+ */
+export const findLoggedError = (
+  output: readonly string[],
+  hasEnded: boolean,
+): LoggedError | undefined => {
+  const lines = output.map((line) => line.trimEnd()).filter((line) => line !== '')
+  const reader = new ExceptionReader()
+  const fatal: string[] = []
+  let other: string | undefined
+  for (const [at, line] of lines.entries()) {
+    const exception = reader.read(line)
+    const isLast = hasEnded && at >= lines.length - 1 - LAST_WORDS
+    if (exception !== undefined) {
+      if (exception.isUncaught || isLast) fatal.push(exception.text)
+      else if (!CLIENT_LEFT.test(exception.text)) other = exception.text
+      continue
+    }
+    const name = matchPattern(line)
+    if (name === undefined) continue
+    if (SURVIVABLE.includes(name)) other = line
+    // Redis prints a banner first, and Rust the place; the message follows.
+    else
+      fatal.push(
+        /ASSERTION FAILED|BUG REPORT START|panicked at .*:$/.test(line)
+          ? joinNext(lines, at)
+          : line,
+      )
+  }
+  const cause = fatal.find((text) => !CLIENT_LEFT.test(text)) ?? (hasEnded ? fatal[0] : undefined)
+  const text = cause ?? (hasEnded ? lines.at(-1) : other)
+  return text === undefined ? undefined : { logLine: quote(text), isFatal: cause !== undefined }
+}
+
+const joinNext = (lines: readonly string[], at: number): string => lines.slice(at, at + 2).join(' ')
