@@ -38,7 +38,7 @@ import {
 import type { Anomaly, Checker, CheckerPlugin, Stats } from './checker.ts'
 import type { Key } from './history/history.ts'
 import { defineOptions } from './shared/checker-options.ts'
-import { defineChecker, makeVerdict } from './shared/define-checker.ts'
+import { type Doubt, defineChecker, makeVerdict } from './shared/define-checker.ts'
 import type { Meter } from './shared/limits.ts'
 import { summarizeQuantiles } from './shared/quantiles.ts'
 import { explainUnrest, findRest } from './shared/quiescence.ts'
@@ -104,7 +104,7 @@ export const broadcast: Checker = broadcastWith({})
 
 interface Judgment {
   readonly anomalies: readonly (Anomaly | undefined)[]
-  readonly reasons: readonly (string | undefined)[]
+  readonly reasons: readonly (Doubt | undefined)[]
 }
 
 const findReadAnomalies = (

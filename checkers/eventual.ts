@@ -24,7 +24,7 @@ import { RegisterCells } from './eventual/registers.ts'
 import { SetCells } from './eventual/sets.ts'
 import { type History, NEMESIS, OK } from './history/history.ts'
 import { defineOptions } from './shared/checker-options.ts'
-import { defineChecker, makeVerdict } from './shared/define-checker.ts'
+import { type Doubt, defineChecker, makeVerdict, notReadInTheEnd } from './shared/define-checker.ts'
 import { abbreviateList } from './shared/format.ts'
 import type { Meter } from './shared/limits.ts'
 import { appendTo } from './shared/maps.ts'
@@ -110,12 +110,12 @@ class ReplicaComparison {
     if (agree) this.agreeing.set(key, sites)
   }
 
-  reasons(): readonly (string | undefined)[] {
+  reasons(): readonly (Doubt | undefined)[] {
     const { unread, unsettled, unresolved } = this
     const list = (names: readonly string[], why: string): string | undefined =>
       names.length === 0 ? undefined : `${why}: ${abbreviateList(names)}`
     return [
-      list(unread, 'not read in the end'),
+      notReadInTheEnd(unread),
       list(unsettled, 'concurrent last reads of one replica differ'),
       list(unresolved, 'updates of unknown outcome may have come between reads that differ'),
     ]

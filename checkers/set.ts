@@ -73,7 +73,7 @@ export const setWith = ({
     return makeVerdict(
       // A lost element also breaks the order of reads, which would only say the same again.
       anomalies.length > 0 ? anomalies : [findDisorder(history, fates, order, meter)],
-      [unjudged.length + ending.unread.length > 0 ? reason : undefined],
+      [unjudged.length + ending.unread.length > 0 ? { code: 'no-final-reads', reason } : undefined],
       stats,
       fates.reads.length === 0 ? 'the set was never read' : vacuous,
     )

@@ -4,6 +4,7 @@
  */
 import { NONE } from '../history/history.ts'
 import { show } from '../model.ts'
+import { type Doubt, notReadInTheEnd } from '../shared/define-checker.ts'
 import { abbreviateList } from '../shared/format.ts'
 import type { Meter } from '../shared/limits.ts'
 import { findFinalReads, listNodes, type ReplicaReads } from '../shared/quiescence.ts'
@@ -32,7 +33,7 @@ export const checkAgreement = (
   readonly lost: readonly Missing[]
   /** Messages that some nodes show and others lack. */
   readonly differing: readonly Missing[]
-  readonly reasons: readonly string[]
+  readonly reasons: readonly (Doubt | undefined)[]
 } => {
   const { history, reads, messages } = channel
   const isFinal = (start: number): boolean => start > settled.rest
@@ -58,7 +59,7 @@ export const checkAgreement = (
     lost,
     differing,
     reasons: [
-      ...(unread.length === 0 ? [] : [`not read in the end: ${abbreviateList(unread)}`]),
+      notReadInTheEnd(unread),
       ...(names.length === 0 ? [] : [`shown too late to be judged: ${abbreviateList(names)}`]),
     ],
   }

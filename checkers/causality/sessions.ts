@@ -6,10 +6,12 @@
  * without it is one with it, and without a violation the verdict is unknown. An operation of unknown outcome
  * counts if an operation that happened observed its value (docs/algorithms.md explains why).
  */
+
 import { INFO, INVOKE, NONE } from '../history/history.ts'
 import { NEVER } from '../linearizable/part.ts'
 import { show } from '../model.ts'
 import type { Registers } from '../registers/registers.ts'
+import type { Doubt } from '../shared/define-checker.ts'
 import { placeOfKey } from './describe-operation.ts'
 import { INITIAL, type SessionHistory, sessionsBy } from './session-history.ts'
 
@@ -26,7 +28,7 @@ export interface Sessions extends SessionHistory {
   /** The number of each operation in `registers`. */
   readonly row: Int32Array
   /** Why there may be violations that these sessions do not show, or undefined. */
-  readonly hidden: string | undefined
+  readonly hidden: Doubt | undefined
 }
 
 /** Whether an operation installed a value. */
@@ -64,7 +66,7 @@ const sessionsWith = (
   row: Int32Array,
   kept: Int32Array,
   sources: Int32Array,
-  hidden: string | undefined,
+  hidden: Doubt | undefined,
 ): Sessions => {
   const { versions, installed, key, process } = registers
   const size = row.length
@@ -167,12 +169,13 @@ const leaveOut = (
   registers: Registers,
   sources: Int32Array,
   happened: Uint8Array,
-): string | undefined => {
-  let hidden: string | undefined
+): Doubt | undefined => {
+  let hidden: Doubt | undefined
   for (let row = 0; row < registers.size; row++) {
     if (sources[row] !== AMBIGUOUS) continue
     sources[row] = NONE
-    if (happened[row] === 1) hidden ??= repeated(registers, registers.observed[row]!)
+    if (happened[row] === 1)
+      hidden ??= { code: 'duplicate-writes', reason: repeated(registers, registers.observed[row]!) }
   }
   return hidden ?? untold(registers)
 }

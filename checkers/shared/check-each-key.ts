@@ -1,5 +1,5 @@
 /** Checks each key of a history separately and combines the verdicts. */
-import type { Anomaly, Checker, Limits, Stats, Verdict } from '../checker.ts'
+import type { Anomaly, Checker, Limits, Stats, UnknownCode, Verdict } from '../checker.ts'
 import type { History, Key } from '../history/history.ts'
 import { splitByKey } from './split-by-key.ts'
 
@@ -26,6 +26,8 @@ class Verdicts {
   private readonly anomalies = new Map<string, Anomaly[]>()
   private readonly reasons: string[] = []
   private readonly vacuous: string[] = []
+  /** The first code among the reasons. */
+  private code: UnknownCode | undefined
 
   add(key: Key | undefined, verdict: Verdict): void {
     const name = key === undefined ? 'without a key' : `key ${key}`
@@ -33,6 +35,7 @@ class Verdicts {
     this.count(verdict.stats ?? {})
     if (verdict.valid === 'unknown')
       (verdict.code === 'vacuous' ? this.vacuous : this.reasons).push(`${name}: ${verdict.reason}`)
+    if (verdict.valid === 'unknown' && verdict.code !== 'vacuous') this.code ??= verdict.code
     if (verdict.valid !== false) return
     for (const anomaly of verdict.anomalies) {
       const known = this.anomalies.get(anomaly.type) ?? []
@@ -53,7 +56,8 @@ class Verdicts {
     const more = reasons.length > SHOWN ? [`and ${reasons.length - SHOWN} more keys`] : []
     const after = ended === undefined ? [] : [`${ended}, after ${keys} keys`]
     const reason = [...after, ...reasons.slice(0, SHOWN), ...more].join('; ')
-    return { valid: 'unknown', reason, stats, ...(isVacuous ? { code: 'vacuous' } : {}) }
+    const code = isVacuous ? 'vacuous' : this.code
+    return { valid: 'unknown', reason, stats, ...(code === undefined ? {} : { code }) }
   }
 
   /** Adds up what counts something; what has a dot in its name (`stableMs.p99`), or is text, describes one key alone. */

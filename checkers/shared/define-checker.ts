@@ -1,8 +1,9 @@
 /** How most checkers are defined, and how they put what they found into one verdict. */
-import type { Anomaly, Checker, Stats, Verdict } from '../checker.ts'
+import type { Anomaly, Checker, Stats, UnknownCode, Verdict } from '../checker.ts'
 import type { History } from '../history/history.ts'
 import { NotInModel } from '../model.ts'
 import { checkEachKey } from './check-each-key.ts'
+import { abbreviateList } from './format.ts'
 import { Meter, runWithinLimits } from './limits.ts'
 import { hasKeys } from './split-by-key.ts'
 
@@ -27,21 +28,33 @@ export const defineChecker =
 
 type Check = (history: History, meter: Meter) => Verdict
 
+/** Why a checker cannot decide: a sentence, with a code if there is advice for this kind of reason. */
+export type Doubt = string | { readonly code: UnknownCode; readonly reason: string }
+
+/** Some nodes or keys lack a final read. */
+export const notReadInTheEnd = (names: readonly string[]): Doubt | undefined =>
+  names.length === 0
+    ? undefined
+    : { code: 'no-final-reads', reason: `not read in the end: ${abbreviateList(names)}` }
+
 /**
  * Any anomaly is a violation; otherwise any reason makes the verdict unknown.
  * @param vacuous why nothing in the history could have been a violation; undefined where something could
  */
 export const makeVerdict = (
   anomalies: readonly (Anomaly | undefined)[],
-  reasons: readonly (string | undefined)[],
+  reasons: readonly (Doubt | undefined)[],
   stats: Stats,
   vacuous: string | undefined,
 ): Verdict => {
   const [first, ...rest] = anomalies.filter((anomaly) => anomaly !== undefined)
   if (first !== undefined) return { valid: false, anomalies: [first, ...rest], stats }
   if (vacuous !== undefined) return { valid: 'unknown', reason: vacuous, code: 'vacuous', stats }
-  const reason = reasons.filter((one) => one !== undefined).join('; ')
-  return reason === '' ? { valid: true, stats } : { valid: 'unknown', reason, stats }
+  const doubts = reasons.filter((one) => one !== undefined)
+  const reason = doubts.map((one) => (typeof one === 'string' ? one : one.reason)).join('; ')
+  if (reason === '') return { valid: true, stats }
+  const coded = doubts.find((one) => typeof one !== 'string')
+  return { valid: 'unknown', ...coded, reason, stats }
 }
 
 /** The list that an operation completed with. @throws NotInModel */
