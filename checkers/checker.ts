@@ -20,6 +20,10 @@ export interface Anomaly {
   readonly elements?: readonly (string | number)[]
   /** Where the proof is an order that contradicts itself: its edges, the cycle first. */
   readonly edges?: readonly Edge[]
+  /** The node that misbehaved, if the anomaly is about one. */
+  readonly node?: string
+  /** When it happened, in ns of the history, if no operation shows it: a crash, for example. */
+  readonly time?: number
 }
 
 /** "`from` must come before `to`", as an edge of a proof; operations by the `index` of their invocations. */

@@ -11,25 +11,10 @@ const phase = (name: string): EventInput => ({
   f: 'observe',
   value: { kind: 'phase', phase: name },
 })
-const fault = (type: 'invoke' | 'ok' | 'fail' | 'info', value: object): EventInput => ({
-  process: 'nemesis',
-  type,
-  f: 'partition',
-  value,
-})
 const operation: readonly EventInput[] = [
   { process: 0, type: 'invoke', f: 'read', value: null },
   { process: 0, type: 'ok', f: 'read', value: 1 },
 ]
-const injected = (held: boolean) => ({
-  phase: 'injected',
-  episode: 1,
-  targets: [],
-  done: null,
-  installMs: 1,
-  observeMs: 1,
-  evidence: { held, summary: '3 of 6 cut links dropped a probe' },
-})
 
 test('counts outcomes and latencies by operation', () => {
   const events = [
@@ -80,39 +65,5 @@ describe('a run is vacuous when', () => {
     })
     const early = [phase('main'), ...operation, phase('recovery')]
     expect(stats()(History.from(early), unlimited).valid).toBe(true)
-  })
-
-  test('a fault had no effect', () => {
-    const inject = fault('invoke', { phase: 'inject', episode: 1, planned: {} })
-    const judge = (...more: readonly EventInput[]) =>
-      stats()(History.from([...operation, inject, ...more]), unlimited)
-    expect(judge()).toMatchObject({
-      reason:
-        'vacuous: the fault partition #2 had no effect: ' + 'it was requested and never installed',
-    })
-    expect(judge(fault('fail', injected(false)))).toMatchObject({
-      reason: expect.stringMatching(/had no effect: 3 of 6 cut links dropped a probe$/),
-    })
-    expect(judge(fault('ok', injected(true))).valid).toBe(true)
-  })
-
-  test('a fault waited for something that never came', () => {
-    const reason = '5 ok operations did not come within 4 s'
-    const skipped = fault('info', { phase: 'skipped', episode: 2, planned: {}, reason })
-    expect(stats()(History.from([...operation, skipped]), unlimited)).toMatchObject({
-      reason: `vacuous: the fault partition #3 was not injected: ${reason}`,
-    })
-  })
-
-  test('but not when the same fault took effect another time', () => {
-    const inject = fault('invoke', { phase: 'inject', episode: 1, planned: {} })
-    const missed = fault('invoke', { phase: 'inject', episode: 2, planned: {} })
-    const unheld = fault('fail', { ...injected(false), episode: 2 })
-    const skipped = fault('info', { phase: 'skipped', episode: 3, planned: {}, reason: 'late' })
-    const events = [...operation, inject, fault('ok', injected(true)), missed, unheld, skipped]
-    expect(stats()(History.from(events), unlimited)).toMatchObject({
-      valid: true,
-      stats: { episodesNotInjected: 2 },
-    })
   })
 })

@@ -1,17 +1,10 @@
 /**
- * Counts, latencies and rate, and whether the run did enough to mean anything. The verdict is `unknown:
- * vacuous` if a kind of operation never succeeded, or if a requested fault never took effect. Never a
- * violation.
+ * Counts, latencies and rate, and whether the run did enough to mean anything. The verdict is unknown
+ * (`too-few-operations`) if a kind of operation never succeeded. Never a violation.
  */
-import type { Checker, CheckerPlugin, Stats, Verdict } from './checker.ts'
+import type { Checker, CheckerPlugin, Stats } from './checker.ts'
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from './history/history.ts'
-import {
-  type Episode,
-  nameEpisode,
-  readEpisodes,
-  readObservations,
-  readSkippedEpisodes,
-} from './shared/fault-events.ts'
+import { readObservations } from './shared/fault-events.ts'
 import { roundToThousandths, summarizeQuantiles } from './shared/quantiles.ts'
 
 export interface StatsOptions {
@@ -27,12 +20,11 @@ export const stats =
     const reason =
       explainTooFew(counts, needs ?? [...counts.byF.keys()]) ??
       explainNoSuccess(history) ??
-      (counts.okInMain === 0 ? 'no ok operation in the main phase' : undefined) ??
-      explainMissingFault(history)
+      (counts.okInMain === 0 ? 'no ok operation in the main phase' : undefined)
     const numbers = { stats: makeStats(history, counts) }
     return reason === undefined
       ? { valid: true, ...numbers }
-      : { valid: 'unknown', reason: `vacuous: ${reason}`, ...numbers }
+      : { valid: 'unknown', code: 'too-few-operations', reason: `vacuous: ${reason}`, ...numbers }
   }
 
 interface Counts {
@@ -103,29 +95,6 @@ export const explainNoSuccess = ({ columns, length }: History): string | undefin
     : `none of its ${invoked} operations succeeded`
 }
 
-/** Whether a verdict is unknown only because a fault was never there: what clients did is enough. */
-export const lacksFault = ({ valid, ...verdict }: Verdict): boolean =>
-  valid === 'unknown' && (verdict as { readonly reason: string }).reason.startsWith(LACKS_FAULT)
-
-const LACKS_FAULT = 'vacuous: the fault '
-
-/** Why a fault of the schedule was never there. */
-const explainMissingFault = (history: History): string | undefined => {
-  const all = readEpisodes(history)
-  const held = new Set(all.filter(tookHold).map(({ fault }) => fault))
-  const idle = all.find(({ fault }) => !held.has(fault))
-  if (idle !== undefined) {
-    const why = idle.evidence?.summary ?? idle.error ?? 'it was requested and never installed'
-    return `the fault ${nameEpisode(idle)} had no effect: ${why}`
-  }
-  const skipped = readSkippedEpisodes(history).find(({ fault }) => !held.has(fault))
-  if (skipped === undefined) return undefined
-  return `the fault ${nameEpisode(skipped)} was not injected: ${skipped.reason}`
-}
-
-const tookHold = ({ installedAt, evidence }: Episode): boolean =>
-  installedAt !== undefined && evidence?.held === true
-
 const makeStats = (history: History, counts: Counts): Stats => {
   const numbers: Record<string, number | string> = {}
   const all: number[] = []
@@ -140,10 +109,6 @@ const makeStats = (history: History, counts: Counts): Stats => {
   const seconds =
     history.length === 0 || !history.timed ? 0 : (time[history.length - 1]! - time[0]!) / 1e9
   if (seconds > 0) numbers.okPerSecond = roundToThousandths(counts.ok / seconds)
-  const notInjected =
-    readEpisodes(history).filter((episode) => !tookHold(episode)).length +
-    readSkippedEpisodes(history).length
-  if (notInjected > 0) numbers.episodesNotInjected = notInjected
   return Object.assign(numbers, summarizeQuantiles('latencyMs', all))
 }
 

@@ -19,6 +19,34 @@ export class Refused extends DefiniteError {
 }
 
 /**
+ * Thrown by a client if the system answered with something that no client wrote, or in the wrong form: text in a
+ * register of integers, for example. The run then has the anomaly `malformed-answer`. An error status or a broken
+ * connection is an ordinary error. The operation is indeterminate, unless this is the `cause` of a `DefiniteError`.
+ * @example throw new MalformedAnswer(body, 'a list of integers')
+ */
+export class MalformedAnswer extends Error {
+  override readonly name = 'MalformedAnswer'
+
+  constructor(answer: unknown, expected: string) {
+    super(`${quoteAnswer(answer)}, expected ${expected}`)
+  }
+}
+
+const QUOTED_ANSWER = 160
+
+const quoteAnswer = (answer: unknown): string => {
+  // JSON would write null for NaN, and throw for a BigInt.
+  const text =
+    JSON.stringify(answer, (_, value) =>
+      typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))
+        ? String(value)
+        : value,
+    ) ?? 'nothing'
+  const half = QUOTED_ANSWER / 2
+  return text.length <= QUOTED_ANSWER ? text : `${text.slice(0, half)}…${text.slice(-half)}`
+}
+
+/**
  * An infrastructure failure: the machine, the container engine or a fault did not work as the run needs. Exit code
  * 253.
  */
@@ -31,6 +59,20 @@ export class EnvironmentError extends Error {
  * and the run ends, because further operations would say nothing about the system.
  */
 export class BrokenClient extends EnvironmentError {}
+
+/** The system does not serve. At the start of a run that is an infrastructure failure; at its end, an observation. */
+export class NotReady extends EnvironmentError {
+  /** @param reason the system's own words, without the lines of logs that the message may quote */
+  constructor(
+    message: string,
+    readonly reason = message,
+  ) {
+    super(message)
+  }
+}
+
+/** A fault could not be injected, or its evidence did not show. */
+export class FaultWithoutEffect extends EnvironmentError {}
 
 /** A run that never ended, or that ended the process that played it. Other runs may still succeed. */
 export class LostRun extends EnvironmentError {}

@@ -15,6 +15,7 @@ export default defineNodeFault({
   summary: 'makes every disk access fail with an I/O error (EIO)',
   schema: targetsOnly,
   needs: ['processes', 'volume'],
+  harm: 'tears-data',
   acts: 'node',
   evidence: 'a test write fails with EIO; after healing, it succeeds and the node runs',
   plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),

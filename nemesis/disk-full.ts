@@ -10,6 +10,7 @@ export default defineNodeFault({
   summary: 'fills the disks of nodes (ENOSPC)',
   schema: targetsOnly,
   needs: ['processes', 'volume'],
+  harm: 'may-end-targets',
   evidence: 'a test write fails with ENOSPC; after healing, it succeeds',
   plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),
   async inject(cluster, targets) {

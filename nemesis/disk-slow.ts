@@ -20,6 +20,7 @@ export default defineNodeFault({
       .max(2 ** 40),
   }),
   needs: ['disk-rate'],
+  harm: 'may-end-targets',
   acts: 'disk',
   weight: 4,
   evidence: 'speed of uncached writes by a process under the node’s limit',

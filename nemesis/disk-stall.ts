@@ -11,6 +11,7 @@ export default defineNodeFault({
   summary: 'makes disk writes hang for a while',
   schema: targetsOnly,
   needs: ['processes', 'volume'],
+  harm: 'may-end-targets',
   // A process that waits for its disk cannot be killed.
   acts: 'node',
   evidence: 'a test write hangs; after healing, it succeeds',

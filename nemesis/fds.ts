@@ -15,6 +15,7 @@ export default defineNodeFault({
     spare: z.number().int().min(0).max(100_000),
   }),
   needs: ['fds', 'processes'],
+  harm: 'may-end-targets',
   // A system may end for lack of files.
   acts: 'node',
   evidence: 'the main process’s limit and number of open files, read from the kernel',

@@ -25,6 +25,7 @@ export default defineFault<
   refuses: (_, { hasMembership }) =>
     hasMembership === true ? undefined : 'schism cannot add nodes to this system',
   needs: ['membership', 'spare', 'processes'],
+  harm: 'may-end-any-node',
   evidence: 'the member lists of all nodes that answer, including the new one',
   plan: () => ({ count: 1 }),
   async inject(cluster, { count, force }) {

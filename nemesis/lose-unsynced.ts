@@ -14,6 +14,7 @@ export default defineNodeFault({
   summary: 'simulates a power failure: kills nodes and discards data that was not synced to disk',
   schema: targetsOnly,
   needs: ['processes', 'volume'],
+  harm: 'tears-data',
   acts: 'node',
   weight: 4,
   evidence: 'an unsynced test file is lost, a synced one is kept; the process is gone',

@@ -25,6 +25,7 @@ export default defineNodeFault({
     z.strictObject({ kind: z.literal('oom'), targets }),
   ]),
   needs: ['memory', 'processes'],
+  harm: 'may-end-targets',
   acts: 'node',
   evidence: 'limits and counters of the kernel’s control groups; killed processes are gone',
   plan: (topology, random, nth) => {

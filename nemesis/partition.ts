@@ -97,8 +97,16 @@ export default defineFault<PartitionPlan, Done, 'partition'>({
     ])
     return { targets, done: { ...resolved, grudge: {}, held } }
   },
-  observe: (cluster, { done: { held, grudge } }) =>
-    held === undefined ? checkCuts(cluster, grudge) : checkHeld(withTraffic(cluster), held),
+  async observe(cluster, { done: { held, grudge } }) {
+    if (held !== undefined) return checkHeld(withTraffic(cluster), held)
+    const evidence = await checkCuts(cluster, grudge)
+    if (cutsLinks(grudge)) return evidence
+    return { ...evidence, summary: 'this shape cuts no link of the cluster', changesNothing: true }
+  },
+  async remark({ network }, { done: { grudge } }) {
+    if (!cutsLinks(grudge) || (await network.countDropped()) > 0) return undefined
+    return 'the cut links carried no traffic, so the system could not notice the partition'
+  },
   async heal(cluster) {
     // A cluster without `traffic` cannot have held packets.
     await Promise.all([cluster.network.clear(), cluster.traffic?.clear('hold')])
@@ -116,6 +124,9 @@ const withTraffic = (cluster: Cluster): ClusterWith<'traffic'> => {
   if (cluster.traffic === undefined) throw new Error('this cluster cannot hold packets')
   return cluster as ClusterWith<'traffic'>
 }
+
+const cutsLinks = (grudge: Grudge): boolean =>
+  Object.entries(grudge).some(([to, senders]) => senders.some((from) => from !== to))
 
 /** Resolves roles and draws sides: the result names nodes. */
 const resolvePlan = async (cluster: Cluster, plan: PartitionPlan): Promise<PartitionPlan> => {

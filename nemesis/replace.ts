@@ -21,6 +21,7 @@ export default defineNodeFault({
     return `replacing one of ${members.length} nodes leaves no majority: set "force": true to do it anyway`
   },
   needs: ['membership', 'processes'],
+  harm: 'may-end-any-node',
   acts: 'node',
   evidence: 'every node that answers lists the node under a new member ID',
   plan: planRemoval,

@@ -42,6 +42,7 @@ export default defineFault<
       : undefined
   },
   needs: ['membership', 'processes'],
+  harm: 'may-end-any-node',
   acts: 'node',
   evidence: 'the member list of at least one node lacks a node that was to be removed',
   plan: ({ members }, random) => {

@@ -23,6 +23,7 @@ export default defineNodeFault({
     return `would leave ${left} of ${members.length} nodes, which is no majority: choose fewer, or set "force": true`
   },
   needs: ['membership', 'processes'],
+  harm: 'may-end-any-node',
   acts: 'node',
   evidence: 'the member lists of all nodes that answer',
   plan: planRemoval,

@@ -27,6 +27,7 @@ export default defineNodeFault({
   }),
   refuses: refuseDamage,
   needs: ['files', 'processes', 'freezer'],
+  harm: 'deletes-data',
   acts: 'node',
   evidence: 'files that changed since the snapshot have their old content again',
   plan: (topology, random) => ({

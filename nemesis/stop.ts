@@ -37,7 +37,9 @@ export default defineNodeFault({
     const how = injection.done.endings.map(
       ({ node, by, afterMs }) => `${node} ${endings[by]} ${afterMs} ms`,
     )
-    return { held, summary: `${summary}: ${how.join(', ')}` }
+    const evidence = { held, summary: `${summary}: ${how.join(', ')}` }
+    const wereGone = injection.done.endings.every(({ by }) => by === 'was gone')
+    return wereGone ? { ...evidence, changesNothing: true } : evidence
   },
   heal: startNodes,
   healed: checkRunning,

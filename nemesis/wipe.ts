@@ -37,6 +37,7 @@ export default defineNodeFault({
       : refuseMajority(targets, topology)
   },
   needs: ['processes'],
+  harm: 'deletes-data',
   acts: 'node',
   weight: 4,
   evidence: 'the process is gone and the data folder is empty; after healing, a new process runs',

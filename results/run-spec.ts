@@ -154,6 +154,12 @@ export const runParameters = {
     stored: z.number().default(3000),
     about: 'timeout of an operation; after it the outcome is unknown',
   },
+  recoveryTimeoutMs: {
+    given: duration('Ms', '100ms', '1h'),
+    stored: z.number().exactOptional(),
+    about: 'time in which the system must serve again at the end of the run',
+    usually: '60s for most systems, 30s for programs',
+  },
   systemVersion: {
     given: z.string(),
     stored: z.string().exactOptional(),

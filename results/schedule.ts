@@ -99,6 +99,7 @@ const evidence: z.ZodType<Evidence> = z.object({
   held: z.boolean(),
   summary: z.string(),
   details: json.exactOptional(),
+  changesNothing: z.literal(true).exactOptional(),
 })
 
 const common = {

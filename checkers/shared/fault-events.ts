@@ -18,12 +18,68 @@ export interface Evidence {
   /** One line a person can read: "6 of 6 cut links dropped a probe; 6 of 6 open links passed it". */
   readonly summary: string
   readonly details?: Json
+  /** The fault is in place as planned, but that makes no difference: a partition that cuts no link, for example. */
+  readonly changesNothing?: true
+}
+
+/**
+ * What a fault may do to a correct system, so that an exit of a process is no crash.
+ * - `may-end-targets`: a process of its targets that meets the fault may stop, as many do after a disk error.
+ * - `may-end-any-node`: the same for all nodes, because the fault is relative: clocks differ, or members change.
+ * - `tears-data`: as `may-end-targets`; and a server may later refuse to start on a torn file, as Redis does.
+ * - `damages-data`, `deletes-data`: its targets may refuse to run for the rest of the run.
+ */
+export type Harm =
+  | 'may-end-targets'
+  | 'may-end-any-node'
+  | 'tears-data'
+  | 'damages-data'
+  | 'deletes-data'
+
+/** A process of a node has ended, and schism did not end it. */
+export interface Exit {
+  readonly kind: 'exit'
+  readonly node: string
+  /** Both are absent for a simulated program that threw an error. */
+  readonly exitCode?: number
+  readonly signal?: string
+  /** How long the process had run. */
+  readonly upMs?: number
+  /** The exception in its log, or else the last line. */
+  readonly logLine?: string
+  /** Its log has a panic, a failed assertion or an uncaught exception. */
+  readonly hasFatalError?: true
+  /** This kind of node has no way to stop on purpose: a simulated program, or one for Maelstrom. */
+  readonly isNeverIntended?: true
+  /** In production a supervisor restarts the node, so it may exit in order to be restarted. */
+  readonly isSupervised?: true
+  readonly killedBy?: 'lack-of-memory' | 'outsider'
+}
+
+/** After the final reads, clients went on with the workload to see whether the system serves. */
+export interface Probe {
+  readonly kind: 'probe'
+  /** By the node of the clients. */
+  readonly nodes: Readonly<Record<string, { readonly attempts: number; readonly answers: number }>>
+  /** The run has writes, but the probe got no answer to one. */
+  readonly lacksWrite: boolean
+  /** The time since the last answer, or since the last heal if that came later. */
+  readonly silentMs: number
+  /** The time that the system has to recover. */
+  readonly timeoutMs: number
+  /** The last error. */
+  readonly error?: string
 }
 
 /** `value` of the nemesis' events about a fault; `f` is the fault's name. */
 export type FaultRecord =
   /** type `invoke`: about to be injected. `planned` is the plan, before roles were resolved. */
-  | { readonly phase: 'inject'; readonly episode: number; readonly planned: Json }
+  | {
+      readonly phase: 'inject'
+      readonly episode: number
+      readonly planned: Json
+      readonly harm?: Harm
+    }
   /** type `ok` (it took effect) or `fail` (it did not). `done` is what was really done, roles resolved. */
   | {
       readonly phase: 'injected'
@@ -75,7 +131,29 @@ export type Observation =
       readonly all: number
       readonly betweenServers: number
     }
+  | Exit
+  | Probe
+  /** The operation with this `index` got an answer that no client wrote, or one of the wrong form. */
+  | {
+      readonly kind: 'malformed-answer'
+      readonly operation: number
+      readonly f: string
+      readonly node: string
+      readonly message: string
+    }
+  /** A Maelstrom program printed something that is not a valid message. */
+  | { readonly kind: 'protocol-error'; readonly node: string; readonly message: string }
+  /** The system did not recover, and the log of a node that still runs has this error. */
+  | { readonly kind: 'logged-error'; readonly node: string; readonly logLine: string }
+  /** While the system failed to recover, schism's timers were late for this share of the time, at this load. */
+  | { readonly kind: 'host'; readonly lateShare: number; readonly loadPerCore: number }
   | { readonly kind: 'warning'; readonly message: string }
+
+/** An observation of one kind with its time, ns. */
+export type ObservationOf<Kind extends Observation['kind']> = Extract<
+  Observation,
+  { readonly kind: Kind }
+> & { readonly time: number }
 
 /** One fault from request to heal, as it was executed. Times are ns since the run began. */
 export interface Episode {
@@ -85,6 +163,9 @@ export interface Episode {
   readonly requestedAt: number
   readonly installedAt: number | undefined
   readonly healedAt: number | undefined
+  /** When its heal ended, also if it failed. */
+  readonly endedAt: number | undefined
+  readonly harm: Harm | undefined
   readonly targets: readonly string[]
   readonly done: Json
   readonly installMs: number | undefined
@@ -110,6 +191,8 @@ export const readEpisodes = (history: History): readonly Episode[] => {
         requestedAt: event.time,
         installedAt: undefined,
         healedAt: undefined,
+        endedAt: undefined,
+        harm: record.harm,
         targets: [],
         done: null,
         installMs: undefined,
@@ -129,6 +212,7 @@ export const readEpisodes = (history: History): readonly Episode[] => {
     }
     if (record.phase === 'healed') {
       draft.healEvidence = record.evidence
+      draft.endedAt = event.time
       if (event.type === 'ok') draft.healedAt = event.time
     }
   }
@@ -158,6 +242,13 @@ export const readObservations = (
   [...history.nemesis()].flatMap((event) =>
     event.f === 'observe' ? [{ ...(event.value as Observation), time: event.time }] : [],
   )
+
+/** The observations of one kind. O(events). */
+export const findObservations = <Kind extends Observation['kind']>(
+  history: History,
+  kind: Kind,
+): readonly ObservationOf<Kind>[] =>
+  readObservations(history).filter((one): one is ObservationOf<Kind> => one.kind === kind)
 
 /** `kill #1` for the first episode of a run, as all reports name it. */
 export const nameEpisode = ({

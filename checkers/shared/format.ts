@@ -8,6 +8,9 @@ import { isComposite, type Primitive, show } from '../model.ts'
 export const pluralize = (number: number, noun: string): string =>
   `${number} ${noun}${number === 1 ? '' : 's'}`
 
+/** A time or a duration in ns, as `1.250 s`. */
+export const formatTime = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`
+
 /** The first and the last few of many things. */
 export const abbreviateList = (names: readonly string[]): string =>
   names.length <= 8

@@ -30,17 +30,30 @@ export interface ClusterRequest {
   readonly signal: AbortSignal
 }
 
+export interface NodeWatch {
+  /** Returns when all processes that have ended by now are reported. Absent if they are reported at once. */
+  flush?(): Promise<void>
+  stop(): void
+}
+
 export interface RunningCluster extends Cluster {
   /** For the report: engine, kernel, image and digest, subnet. */
   readonly facts: Readonly<Record<string, string>>
   /**
    * Returns when the system serves. Asks it every 50 ms.
-   * @throws EnvironmentError after `deadlineMs`, or when a node's process ended, with its last lines
+   * @throws NotReady after `deadlineMs`, or when a node's process ended, with its last lines
    */
   awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void>
+  /**
+   * Reports from now on each process that ends by itself, and each program that breaks the protocol. Absent if schism
+   * does not run the processes.
+   */
+  watchNodes?(observe: (observation: Observation) => void): NodeWatch
+  /** The last lines that a node's current process has printed. */
+  readOutput?(node: string): Promise<readonly string[]>
   /** The messages so far, where schism carries them. */
   countMessages?(): Observation
-  /** Adds to the history what is known only at the end. @throws EnvironmentError if a node has failed */
+  /** Adds to the history what is known only at the end. */
   finish?(observe: (observation: Observation) => void): Promise<void>
   /** Writes `<node>.log` for each node into the folder: all output, with times, across restarts. */
   saveLogs(folder: string): Promise<void>

@@ -15,7 +15,7 @@ interface Part {
 }
 
 const limits = 'use the faults cpu and memory to limit nodes'
-export const restarts = 'only healing a fault restarts a node'
+export const restarts = 'a node that ends is restarted only by a heal, or before the final reads'
 const usual = 'each run has a new bridge network'
 
 const parts = {

@@ -3,7 +3,6 @@
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Verdict } from '../../checkers/checker.ts'
-import { lacksFault } from '../../checkers/stats.ts'
 import { nodeLogs } from '../../results/report/node-logs.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { EXECUTED, executedSchedule } from '../../results/schedule.ts'
@@ -156,12 +155,9 @@ export const readTrial = async ({ folder, run, verdict }: RunResult): Promise<Tr
   }
 }
 
-/** Overlapping faults can prevent each other, so a missing fault is no reason for `unknown`. */
 const outcomeOf = ({ outcome, checkers, problems }: VerdictRecord): Trial['outcome'] => {
   if (outcome === 'violation') return 'violation'
   if (problems.length > 0) return 'failed'
-  const isUnknown = Object.values(checkers).some(
-    (checker) => checker.valid === 'unknown' && !lacksFault(checker as Verdict),
-  )
+  const isUnknown = Object.values(checkers).some(({ valid }) => valid === 'unknown')
   return isUnknown ? 'unknown' : 'valid'
 }

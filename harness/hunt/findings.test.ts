@@ -71,6 +71,6 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
       seeds,
       isSeeded(plan) ? { bug: 'none' } : {},
     ))
-      expect(trial.proof).toBeUndefined()
+      expect(Object.values(trial.verdicts).filter(({ valid }) => valid !== true)).toEqual([])
   })
 })

@@ -6,7 +6,6 @@
 import fc from 'fast-check'
 import type { Anomaly, Verdict } from '../../checkers/checker.ts'
 import { formatOption, type OptionValue } from '../../checkers/options.ts'
-import { lacksFault } from '../../checkers/stats.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { RunSpec } from '../../results/run-spec.ts'
@@ -350,11 +349,7 @@ export const playTrial = async (
   )
   const [proof] = proofs
   if (proof !== undefined) return { run, simulated, verdicts, outcome: 'violation', proofs, proof }
-  // If overlapping faults can prevent each other, a missing fault is no reason for `unknown`: the hunt's coverage shows
-  // which faults took effect.
-  const isUnknown = Object.values(verdicts).some(
-    (verdict) => verdict.valid === 'unknown' && !(run.lenientFaults && lacksFault(verdict)),
-  )
+  const isUnknown = Object.values(verdicts).some(({ valid }) => valid === 'unknown')
   const outcome = simulated.problems.length > 0 ? 'failed' : isUnknown ? 'unknown' : 'valid'
   return { run, simulated, verdicts, outcome, proofs }
 }

@@ -1,7 +1,15 @@
 /** The operations and checkers of a run, which follow from its record. */
 
+import type { Checker } from '../../checkers/checker.ts'
 import { performanceWithin } from '../../checkers/performance.ts'
 import { progressWithin } from '../../checkers/progress.ts'
+import { answers } from '../../checkers/run/answers.ts'
+import { completion } from '../../checkers/run/completion.ts'
+import { faultsTookEffect } from '../../checkers/run/faults.ts'
+import { processes } from '../../checkers/run/processes.ts'
+import { recovery } from '../../checkers/run/recovery.ts'
+import { forScript } from '../../checkers/run/script.ts'
+import { withinTolerance } from '../../checkers/run/tolerance.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { parseLatencyGoals } from '../../results/run-spec.ts'
@@ -10,6 +18,8 @@ import { readOwnOptions } from '../options.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
 import { random } from '../random.ts'
 import { findJudgedPromise, findLevel, noteAllowed } from './promise.ts'
+
+type Checkers = Plan['checkers']
 
 /** @throws UsageError for a stored run whose promise the workload cannot judge */
 const planForPromise = (run: RunRecord, workload: Workload, claimed: string): Plan => {
@@ -59,5 +69,28 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const performance = isMeasured
     ? performanceWithin(goals, isProgram && plan.checkers.set)
     : undefined
-  return { ...plan, checkers: { ...plan.checkers, ...defined({ progress, performance }) } }
+  const checkers = { ...plan.checkers, ...defined({ progress, performance }) }
+  return { ...plan, checkers: withRunCheckers(run, workload, checkers) }
+}
+
+/**
+ * Adds the checkers of the run as a whole. A crash and a malformed answer come first, because other anomalies often
+ * follow from them, and reports and hunts lead with the first one.
+ */
+const withRunCheckers = (
+  { schedule, lenientFaults }: RunRecord,
+  { safe }: Workload,
+  own: Checkers,
+): Checkers => {
+  const isScripted = schedule.calls !== undefined
+  const wrap = (check: Checker): Checker =>
+    withinTolerance(isScripted ? forScript(check, safe) : check)
+  const first = { 'run-processes': withinTolerance(processes), 'run-answers': answers }
+  const last = {
+    'run-recovery': recovery,
+    'run-completion': completion,
+    'run-faults': faultsTookEffect({ planned: schedule.episodes.length, isLenient: lenientFaults }),
+  }
+  const wrapped = Object.entries(own).map(([name, check]) => [name, wrap(check)])
+  return { ...first, ...Object.fromEntries(wrapped), ...last }
 }

@@ -128,6 +128,11 @@ export interface NodeSpec {
   readonly dataFolder?: string
   /** Signal for an orderly shutdown; default SIGTERM. */
   readonly stopSignal?: string
+  /**
+   * In production a supervisor restarts this node, so it may exit on purpose during a fault. Such an exit is a note,
+   * and schism restarts the node after the last heal. A panic or an uncaught exception is still a crash.
+   */
+  readonly isSupervised?: true
   readonly settings?: ContainerSettings
 }
 

@@ -1,6 +1,6 @@
 /** Faults: how they are planned, injected, verified and healed. */
 import type { z } from 'zod'
-import type { Evidence, Json } from '../../checkers/shared/fault-events.ts'
+import type { Evidence, Harm, Json } from '../../checkers/shared/fault-events.ts'
 import type { Ability, CapabilityFor } from './capabilities/abilities.ts'
 import type { Cluster, ClusterWith } from './cluster.ts'
 import type { Random } from './random.ts'
@@ -36,6 +36,11 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    */
   readonly acts?: 'links' | 'clock' | 'disk' | 'resources' | 'node'
   /**
+   * What the fault may do to a correct system, such as make a process stop. Absent: a process that ends by itself
+   * during this fault has crashed.
+   */
+  readonly harm?: Harm
+  /**
    * Each injection fully replaces the previous one (`partition`: exactly the new cuts), so that consecutive episodes
    * need no heal between them.
    */
@@ -64,6 +69,8 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   inject(cluster: Cluster, plan: P): Promise<Injection<D>>
   /** Whether the fault took effect, read from the system or its kernel. */
   observe(cluster: Cluster, injection: Injection<D>): Promise<Evidence>
+  /** A warning about an episode, asked just before it ends: that the cut links carried no traffic, for example. */
+  remark?(cluster: Cluster, injection: Injection<D>): Promise<string | undefined>
   /** Undoes everything that `inject` can do. Idempotent, and independent of any state that `inject` kept. */
   heal(cluster: Cluster): Promise<void>
   /** Whether the fault is gone. */
@@ -78,12 +85,19 @@ export type ClusterFor<A extends Ability> = ClusterWith<CapabilityFor<A>>
  * Those for `needsFor` stay optional, because only some plans have them.
  */
 export interface FaultDeclaration<P extends Json, D extends Json, A extends Ability>
-  extends Omit<Fault<P, D>, 'needs' | 'deadlineMs' | 'inject' | 'observe' | 'heal' | 'healed'> {
+  extends Omit<
+    Fault<P, D>,
+    'needs' | 'deadlineMs' | 'inject' | 'observe' | 'remark' | 'heal' | 'healed'
+  > {
   readonly needs: readonly A[]
   // These are properties, because the compiler checks the parameters of methods less strictly.
   readonly deadlineMs?: (cluster: ClusterFor<NoInfer<A>>) => number
   readonly inject: (cluster: ClusterFor<NoInfer<A>>, plan: P) => Promise<Injection<D>>
   readonly observe: (cluster: ClusterFor<NoInfer<A>>, injection: Injection<D>) => Promise<Evidence>
+  readonly remark?: (
+    cluster: ClusterFor<NoInfer<A>>,
+    injection: Injection<D>,
+  ) => Promise<string | undefined>
   readonly heal: (cluster: ClusterFor<NoInfer<A>>) => Promise<void>
   readonly healed: (cluster: ClusterFor<NoInfer<A>>, injection: Injection<D>) => Promise<Evidence>
 }

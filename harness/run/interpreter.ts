@@ -2,16 +2,19 @@
  * Runs a generator against clients, with Jepsen's semantics. Each thread runs one logical process at a time: invoke,
  * wait, complete. Completions are recorded before new invocations are requested, because a delayed completion would
  * make sequential operations look concurrent. An `info` result retires the process: its thread continues with a new
- * process number (the old one plus the number of threads) and a new client. Only this file decides between ok, fail and
+ * process number (the old one plus the number of threads) and a new client. `outcomes.ts` decides between ok, fail and
  * info.
  */
 
-import type { Call, HistoryEvent, OpType } from '../../checkers/history/history.ts'
+import type { Call, HistoryEvent } from '../../checkers/history/history.ts'
 import { type Clock, milliseconds, sleep } from '../clock.ts'
-import { BrokenClient, codedMessageOf, DefiniteError, messageOf, Refused } from '../errors.ts'
+import { BrokenClient, DefiniteError, messageOf } from '../errors.ts'
 import type { Client, Session } from '../plugin/client.ts'
 import type { Context, Generator } from '../plugin/generator.ts'
 import type { NewEvent } from '../recorder.ts'
+import { indeterminateOutcome, type Outcome, outcomeOfAnswer, outcomeOfError } from './outcomes.ts'
+import type { ShapeCheck } from './shapes.ts'
+import { type Connection, createEvent, type Thread } from './thread.ts'
 
 export interface InterpreterOptions<C extends Call> {
   readonly threads: number
@@ -30,41 +33,17 @@ export interface InterpreterOptions<C extends Call> {
   readonly timeoutMs: number
   /** Records an event as it happens and assigns its index and its time (ns, never decreasing). */
   readonly record: (event: NewEvent<C>) => HistoryEvent<C>
+  /** Checks the form of each answer; absent: any answer is recorded as it is. */
+  readonly checkShape?: ShapeCheck | undefined
+  /** Called for each malformed answer, after its operation's completion was recorded. */
+  readonly onMalformed?: (invocation: HistoryEvent<C>, message: string) => void
 }
 
-interface Outcome {
-  readonly type: 'ok' | 'fail' | 'info'
-  /** The observed value; absent: the call's own value. */
-  readonly value?: unknown
-  readonly error?: string
-}
-
-/** A client with its callbacks, which are created once per client instead of once per operation. */
-interface Connection<C extends Call> {
-  readonly client: Client<C>
-  readonly onAnswer: (value: C['value']) => void
-  readonly onError: (error: unknown) => void
-}
-
-/** State of a thread. */
-interface Thread<C extends Call> {
-  readonly number: number
-  readonly node: string
-  process: number
-  session: Session
-  connection: Connection<C> | undefined
-  /** Aborts the client's current operation. One per client, because an operation that times out ends its client. */
-  abort: AbortController
-  /** The pending call. A completion without a pending call is late and ignored. */
-  call: C | undefined
-  /** The completion of the last call, until it is recorded. */
-  completion: NewEvent<C> | undefined
-  /** Counts calls, to detect clients that open only after their call has timed out. */
-  callCount: number
-  /** When the pending call times out; ns. */
-  deadline: number
-  /** Cancels the timeout timer; undefined if none is set. */
-  cancelTimeout: (() => void) | undefined
+export interface RunSettings<C extends Call> {
+  /** No call is made at or after this time, ns. */
+  readonly until?: number
+  /** Takes the events instead of the history. */
+  readonly record?: InterpreterOptions<C>['record']
 }
 
 /** Delay after a failed connection attempt, so that a dead node does not use up the request rate. */
@@ -90,10 +69,13 @@ export class Interpreter<C extends Call> {
   private isWaking = false
   /** The error of a broken client, which ends the run. */
   private broken: BrokenClient | undefined
+  /** Where the events of the current generator go. */
+  private record: InterpreterOptions<C>['record']
 
   constructor(private readonly options: InterpreterOptions<C>) {
     const { threads, nodeOf, firstProcess = 0 } = options
     this.threadNumbers = Array.from({ length: threads }, (_, thread) => thread)
+    this.record = options.record
     this.free = [...this.threadNumbers]
     this.threadOf = (process) => process % threads
     this.threads = this.threadNumbers.map((number) => ({
@@ -105,6 +87,8 @@ export class Interpreter<C extends Call> {
       abort: new AbortController(),
       call: undefined,
       completion: undefined,
+      invocation: undefined,
+      malformed: undefined,
       callCount: 0,
       deadline: 0,
       cancelTimeout: undefined,
@@ -113,13 +97,19 @@ export class Interpreter<C extends Call> {
 
   /**
    * Runs a generator until it is done and its last operation has completed, or until `signal` aborts and all pending
-   * operations have completed or timed out. May be called again with another generator. @throws BrokenClient once a
-   * client throws it, after recording all completions
+   * operations have completed or timed out. May be called again with another generator.
+   * @returns the rest of the generator
+   * @throws BrokenClient once a client throws it, after recording all completions
    */
-  async run(generator: Generator<C>, signal: AbortSignal): Promise<void> {
+  async run(
+    generator: Generator<C>,
+    signal: AbortSignal,
+    { until = Number.POSITIVE_INFINITY, record = this.options.record }: RunSettings<C> = {},
+  ): Promise<Generator<C>> {
+    this.record = record
     signal.addEventListener('abort', this.wake)
     try {
-      await this.runLoop(generator, signal)
+      return await this.runLoop(generator, signal, until)
     } finally {
       signal.removeEventListener('abort', this.wake)
       this.alarm?.cancel()
@@ -127,7 +117,11 @@ export class Interpreter<C extends Call> {
     }
   }
 
-  private async runLoop(generator: Generator<C>, signal: AbortSignal): Promise<void> {
+  private async runLoop(
+    generator: Generator<C>,
+    signal: AbortSignal,
+    until: number,
+  ): Promise<Generator<C>> {
     const { clock } = this.options
     let current = generator
     let burst = clock.now()
@@ -137,9 +131,10 @@ export class Interpreter<C extends Call> {
       const idle = this.free.length === this.threadNumbers.length
       const context = this.context()
       const { time } = context
-      const step = signal.aborted ? ({ kind: 'done' } as const) : current.step(context)
+      const step =
+        signal.aborted || time >= until ? ({ kind: 'done' } as const) : current.step(context)
       if (step.kind === 'done') {
-        if (idle) break
+        if (idle) return current
         await this.wait(Number.POSITIVE_INFINITY)
       } else if (step.kind === 'call' && step.at <= time) {
         const event = this.invoke(step.call, this.threads[step.thread]!, time)
@@ -148,10 +143,10 @@ export class Interpreter<C extends Call> {
         await new Promise<void>((resolve) => clock.soon(resolve))
         burst = clock.now()
       } else if (step.kind === 'call') {
-        await this.wait(step.at)
+        await this.wait(Math.min(step.at, until))
       } else {
         current = step.next
-        await this.wait(step.until ?? Number.POSITIVE_INFINITY)
+        await this.wait(Math.min(step.until ?? until, until))
       }
     }
   }
@@ -159,6 +154,11 @@ export class Interpreter<C extends Call> {
   /** A process number that this interpreter has not used. */
   get freshProcess(): number {
     return Math.max(...this.threads.map(({ process }) => process)) + 1
+  }
+
+  /** The names of the nodes that have clients. */
+  get nodes(): readonly string[] {
+    return [...new Set(this.threads.map(({ node }) => node))]
   }
 
   async close(): Promise<void> {
@@ -210,7 +210,8 @@ export class Interpreter<C extends Call> {
     thread.callCount++
     thread.deadline = time + milliseconds(this.options.timeoutMs)
     if (thread.cancelTimeout === undefined) this.startTimeout(thread)
-    const event = this.options.record(createEvent(thread, call, 'invoke', call.value, time))
+    const event = this.record(createEvent(thread, call, 'invoke', call.value, time))
+    thread.invocation = event
     if (thread.connection !== undefined) this.perform(thread, thread.connection, call)
     else void this.openAndPerform(thread, thread.callCount, call)
     return event
@@ -232,7 +233,8 @@ export class Interpreter<C extends Call> {
       thread.connection = this.connect(thread, client)
       this.perform(thread, thread.connection, call)
     } catch (error) {
-      if (thread.callCount === turn) this.completeCall(thread, this.outcomeOfError(call, error))
+      if (thread.callCount === turn)
+        this.completeCall(thread, outcomeOfError(this.options, call, error))
     }
   }
 
@@ -248,18 +250,19 @@ export class Interpreter<C extends Call> {
     const connection: Connection<C> = {
       client,
       onAnswer: (value) => {
-        if (thread.connection === connection) this.completeCall(thread, { type: 'ok', value })
+        if (thread.connection === connection && thread.call !== undefined)
+          this.completeCall(thread, outcomeOfAnswer(this.options, thread.call, 'ok', value))
       },
       onError: (error) => {
         this.endRunIfBroken(error)
         if (thread.connection === connection && thread.call !== undefined)
-          this.completeCall(thread, this.outcomeOfError(thread.call, error))
+          this.completeCall(thread, outcomeOfError(this.options, thread.call, error))
       },
     }
     return connection
   }
 
-  private completeCall(thread: Thread<C>, { type, value, error }: Outcome): void {
+  private completeCall(thread: Thread<C>, { type, value, error, malformed }: Outcome): void {
     const { call } = thread
     if (call === undefined) return
     thread.call = undefined
@@ -267,6 +270,7 @@ export class Interpreter<C extends Call> {
     const seen = value === undefined ? call.value : value
     const event = createEvent(thread, call, type, seen, clock.now())
     thread.completion = error === undefined ? event : { ...event, error }
+    thread.malformed = malformed
     this.completedThreads.push(thread)
     if (this.isWaking) return
     const open = this.threadNumbers.length - this.free.length - this.completedThreads.length
@@ -297,7 +301,10 @@ export class Interpreter<C extends Call> {
         return
       }
       const { abort, call } = thread
-      this.completeCall(thread, this.indeterminateOutcome(call, `timed out after ${timeoutMs} ms`))
+      this.completeCall(
+        thread,
+        indeterminateOutcome(this.options, call, `timed out after ${timeoutMs} ms`),
+      )
       abort.abort()
     })
   }
@@ -317,16 +324,6 @@ export class Interpreter<C extends Call> {
     throw new DefiniteError('client did not open before the operation timed out')
   }
 
-  private outcomeOfError(call: C, error: unknown): Outcome {
-    if (error instanceof Refused) return { type: 'fail', value: error.value }
-    if (error instanceof DefiniteError) return { type: 'fail', error: error.message }
-    return this.indeterminateOutcome(call, codedMessageOf(error))
-  }
-
-  private indeterminateOutcome(call: C, error: string): Outcome {
-    return { type: this.options.safe.has(call.f) ? 'fail' : 'info', error }
-  }
-
   /** Records completions, frees their threads and updates the generator. */
   private recordCompletions(generator: Generator<C>): Generator<C> {
     const { completedThreads } = this
@@ -334,8 +331,10 @@ export class Interpreter<C extends Call> {
     this.completedThreads = []
     let current = generator
     for (const thread of completedThreads) {
-      const event = this.options.record(thread.completion!)
+      const event = this.record(thread.completion!)
       thread.completion = undefined
+      if (thread.malformed !== undefined && this.record === this.options.record)
+        this.options.onMalformed?.(thread.invocation!, thread.malformed)
       const { type, error } = event
       // After an error the client may be broken, and after an indeterminate result its state is unknown.
       if (type === 'info' || error !== undefined) void this.closeClient(thread)
@@ -356,18 +355,3 @@ export class Interpreter<C extends Call> {
     await connection?.client.close().catch(() => {})
   }
 }
-
-/**
- * Creates an event for a call. Lists each field, because copying with a spread costs more than the rest of recording,
- * and each operation has two events.
- */
-const createEvent = <C extends Call>(
-  { process, node }: Thread<C>,
-  { f, key }: C,
-  type: OpType,
-  value: unknown,
-  time: number,
-): NewEvent<C> =>
-  (key === undefined
-    ? { index: 0, time, type, process, f, value, node }
-    : { index: 0, time, type, process, f, key, value, node }) as unknown as NewEvent<C>

@@ -86,6 +86,7 @@ export class Progress {
       this.printLine(chalk.bold(value.phase))
     }
     if (value.kind === 'recovered') this.printLine(`recovered after ${value.afterMs} ms`)
+    if (value.kind === 'exit') this.printLine(chalk.red(`${value.node} ended by itself`))
     if (value.kind === 'warning') this.printLine(chalk.yellow(value.message))
   }
 

@@ -3,6 +3,7 @@ import type { HistoryEvent } from '../../checkers/history/history.ts'
 import { ATTEMPTS } from '../../checkers/progress.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { milliseconds } from '../clock.ts'
+import { isAnswered } from './answers.ts'
 
 export class StallDetector {
   /** When the first operation after the last answer or fault began, ns. */
@@ -12,10 +13,11 @@ export class StallDetector {
 
   constructor(private readonly run: Pick<RunRecord, 'progress' | 'concurrency'>) {}
 
-  handleEvent({ process, type, f, error, time }: HistoryEvent): void {
+  handleEvent(event: HistoryEvent): void {
+    const { process, type, f, time } = event
     const { progress, concurrency } = this.run
     if (progress === undefined || (process === 'nemesis' && f === 'observe')) return
-    if (process === 'nemesis' || type === 'ok' || (type === 'fail' && error === undefined)) {
+    if (process === 'nemesis' || isAnswered(event)) {
       this.since = undefined
       this.failures = 0
     } else if (type === 'invoke') this.since ??= time

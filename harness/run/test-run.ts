@@ -1,23 +1,21 @@
 /**
- * The phases of a run: start the cluster, run clients and faults in parallel, heal everything, wait until the system is
- * ready, and do the final reads. Runs on containers in real time or in a simulation on virtual time.
+ * The phases of a run: start the cluster, run clients and faults in parallel, and end the run (`ending.ts`).
+ * Runs on containers in real time or in a simulation on virtual time.
  */
 
 import type { Call, HistoryEvent, Key } from '../../checkers/history/history.ts'
+import type { Observation } from '../../checkers/shared/fault-events.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-spec.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
-import { type Clock, milliseconds, seconds, sleep } from '../clock.ts'
-import type { Environment, RunningCluster } from '../cluster/cluster.ts'
+import type { Clock } from '../clock.ts'
+import type { Environment, NodeWatch, RunningCluster } from '../cluster/cluster.ts'
 import { EventStorm } from '../cluster/sim/scheduler.ts'
-import { EnvironmentError, messageOf } from '../errors.ts'
-import { script, stagger, stream, timeLimit } from '../generators/index.ts'
+import { BrokenClient, EnvironmentError, FaultWithoutEffect, messageOf } from '../errors.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
 import { readOwnOptions } from '../options.ts'
-import type { ClockReading } from '../plugin/capabilities/clocks.ts'
 import type { OpenClient } from '../plugin/client.ts'
-import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { System } from '../plugin/system.ts'
@@ -28,47 +26,16 @@ import { listNeeds } from '../schedule/generate.ts'
 import { Injector } from '../schedule/injector.ts'
 import { healAll } from '../schedule/performer.ts'
 import { Triggers, waitsForLogs } from '../schedule/triggers.ts'
+import { AnswerTracker } from './answers.ts'
+import { runClients } from './clients.ts'
+import { Ending } from './ending.ts'
 import { Interpreter } from './interpreter.ts'
+import { shapeChecks } from './shapes.ts'
 import { StallDetector } from './stall.ts'
-
-/** Returns one offset per node, in ms: that of the process whose clock is furthest from the host's. */
-export const measureClockOffsets = async (
-  cluster: Cluster,
-  nodes: readonly string[],
-): Promise<Readonly<Record<string, number>>> => {
-  const readings = await cluster.clocks!.read(nodes)
-  const furthest = (read: readonly ClockReading[]): number =>
-    read.reduce(
-      (worst, { offsetMs }) => (Math.abs(offsetMs) > Math.abs(worst) ? offsetMs : worst),
-      0,
-    )
-  return Object.fromEntries(
-    nodes.flatMap((node) => {
-      const read = readings[node]!
-      return read.length === 0 ? [] : [[node, Math.round(furthest(read) * 1000) / 1000]]
-    }),
-  )
-}
-
-/** A plan that lists its calls may have faults after the last one, such as the crash that loses it; s. */
-const findEndOfPlannedFaults = ({
-  schedule: { calls, episodes },
-  timeLimitS,
-}: RunRecord): number => {
-  const ends = episodes.map(({ at, until, for: length }) =>
-    at === undefined || until ? 0 : at + length,
-  )
-  return calls === undefined ? 0 : Math.min(timeLimitS, Math.max(0, ...ends))
-}
+import { watchClocks, watchLeaders } from './watchers.ts'
 
 /** Usual deadline for the cluster to become ready, at its start and after the last heal; ms. */
 const READY_MS = 60_000
-
-/** Interval for asking the system for its leader; ms. */
-const OBSERVE_MS = 250
-
-/** Interval for reading the nodes' clocks in a run that skews them; ms. */
-const CLOCKS_MS = 1000
 
 export interface RunContext {
   readonly run: RunRecord
@@ -97,6 +64,16 @@ export class TestRun {
   private readonly triggers: Triggers
   private readonly stall: StallDetector
   private readonly writeFailure = new AbortController()
+  private readonly answers: AnswerTracker
+  private readonly safe: ReadonlySet<string>
+  private readonly nodeFailure = new AbortController()
+  /** Aborts when the user interrupts the run, or when a node has failed for good. */
+  private readonly signal: AbortSignal
+  private nodeWatch: NodeWatch | undefined
+  private exits = 0
+  private hasBlamedExit = false
+  /** What the main phase has left of the workload's calls. */
+  private rest: Generator | undefined
   private closed = false
   private cluster: RunningCluster | undefined
   /** The main clients, and additional ones for the final reads of nodes without a client. */
@@ -116,6 +93,9 @@ export class TestRun {
     this.plan = planWorkload(run, this.workload)
     this.triggers = new Triggers(run.schedule.episodes)
     this.stall = new StallDetector(run)
+    this.safe = new Set(this.workload.safe)
+    this.answers = new AnswerTracker(this.safe)
+    this.signal = AbortSignal.any([options.signal, this.nodeFailure.signal])
     this.recorder = new Recorder({
       clock: this.clock,
       log,
@@ -123,7 +103,9 @@ export class TestRun {
         onEvent(event)
         this.triggers.handleEvent(event)
         this.stall.handleEvent(event)
-        if (event.process !== 'nemesis') this.plan.observe?.(event)
+        if (event.process === 'nemesis') return
+        this.answers.handleEvent(event)
+        this.plan.observe?.(event)
       },
       // Without a history there is nothing to check: stop the run, but keep what was written.
       onWriteError: (error) => this.writeFailure.abort(error),
@@ -151,22 +133,51 @@ export class TestRun {
   }
 
   async execute(): Promise<void> {
-    const { signal } = this.options
     const cluster = await this.startCluster()
+    this.nodeWatch = cluster.watchNodes?.((observation) => this.recordMisbehaviour(observation))
     const watching = new AbortController()
+    const context = { cluster, clock: this.clock, recorder: this.recorder, signal: watching.signal }
+    const needs = Object.values(listNeeds(this.run.schedule, this.faults)).flat()
     const watched = Promise.all([
-      this.watchLeaders(cluster, watching.signal),
-      this.watchClocks(cluster, watching.signal),
+      this.system.primaries && watchLeaders(context),
+      cluster.clocks && needs.includes('clock') && watchClocks(context),
     ])
     try {
-      await this.runMainPhase(cluster)
-      if (!signal.aborted) await this.recover(cluster)
-      if (!signal.aborted) await this.readFinalState(cluster)
+      await this.runPhases(cluster)
     } finally {
+      // An error here would hide the one that ended the run.
+      await this.countExits().catch(() => {})
+      this.nodeWatch?.stop()
       watching.abort()
       await watched
       await Promise.all(this.interpreters.map((interpreter) => interpreter.close()))
     }
+  }
+
+  private async runPhases(cluster: RunningCluster): Promise<void> {
+    try {
+      await this.runMainPhase(cluster)
+    } catch (error) {
+      // A dead cluster has no leader to isolate. That must be a finding, and not only a fault without effect.
+      const mustExamine = error instanceof FaultWithoutEffect || (await this.mayBeDueToExit(error))
+      if (mustExamine && !this.signal.aborted) await this.createEnding(cluster).run()
+      await this.blameOrThrow(error)
+      return
+    }
+    if (!this.signal.aborted) await this.createEnding(cluster).run([...this.keys])
+  }
+
+  private async mayBeDueToExit(error: unknown): Promise<boolean> {
+    if (!(error instanceof EnvironmentError) || error instanceof BrokenClient) return false
+    return (await this.countExits().catch(() => 0)) > 0
+  }
+
+  /** A fault cannot heal a node that ends at each start. The checkers judge that: it is no infrastructure failure. */
+  private async blameOrThrow(error: unknown): Promise<void> {
+    if (!(await this.mayBeDueToExit(error))) throw error
+    if (this.hasBlamedExit) return
+    this.hasBlamedExit = true
+    this.warn(messageOf(error))
   }
 
   private async startCluster(): Promise<RunningCluster> {
@@ -200,9 +211,9 @@ export class TestRun {
 
   /** Runs clients and faults in parallel until the time limit or until a fault fails. */
   private async runMainPhase(cluster: RunningCluster): Promise<void> {
-    const { run, clock, recorder, faults, options } = this
+    const { run, clock, recorder, faults } = this
     const stopped = new AbortController()
-    const signal = AbortSignal.any([options.signal, stopped.signal, this.writeFailure.signal])
+    const signal = AbortSignal.any([this.signal, stopped.signal, this.writeFailure.signal])
     recorder.recordObservation({ kind: 'phase', phase: 'main' })
     const interpreter = this.startClients(cluster, run.concurrency)
     const unfollow = await this.followLogs(cluster)
@@ -217,16 +228,11 @@ export class TestRun {
       lenientFaults: run.lenientFaults,
     })
     this.injector = injector
-    const generator = timeLimit(seconds(run.timeLimitS), this.mainGenerator())
-    const faultsEnd = clock.now() + seconds(findEndOfPlannedFaults(run))
     const results = await Promise.allSettled([
-      interpreter
-        .run(generator, signal)
-        .then(() =>
-          clock.now() < faultsEnd
-            ? sleep(clock, Math.ceil(faultsEnd - clock.now()), signal)
-            : undefined,
-        )
+      runClients({ run, plan: this.plan, clock, interpreter, injector, signal })
+        .then((rest) => {
+          this.rest = rest
+        })
         .finally(() => stopped.abort()),
       injector.run(signal).catch((error: unknown) => {
         stopped.abort()
@@ -240,24 +246,6 @@ export class TestRun {
     this.writeFailure.signal.throwIfAborted()
   }
 
-  /**
-   * The calls of the clients: those of the schedule if it lists any, otherwise the workload's at the requested rate.
-   */
-  private mainGenerator(): Generator {
-    const { run, plan } = this
-    const { calls } = run.schedule
-    if (calls !== undefined)
-      return script(
-        // Rounded, so that a call that is repeated comes at exactly the same time.
-        calls.map(({ at, thread, ...call }) => ({ at: Math.round(seconds(at)), thread, call })),
-      )
-    return stagger(
-      seconds(1 / run.rate),
-      stream(random(run.seed).fork('rate').seed),
-      plan.generator,
-    )
-  }
-
   /** Passes the nodes' output to triggers that wait for log lines. @returns a function that stops it */
   private async followLogs(cluster: RunningCluster): Promise<() => void> {
     if (!waitsForLogs(this.run.schedule)) return () => {}
@@ -266,44 +254,48 @@ export class TestRun {
     return cluster.logs.follow((line) => this.triggers.handleLine(line))
   }
 
-  private async recover(cluster: RunningCluster): Promise<void> {
-    const { recorder, options } = this
-    recorder.recordObservation({ kind: 'phase', phase: 'recovery' })
-    const begun = this.clock.now()
-    // A node may have crashed after its heal, on damage that it found late.
-    await this.heal()
-    const afterMs = (): number => Math.round((this.clock.now() - begun) / 1e6)
+  private createEnding(cluster: RunningCluster): Ending {
+    const { run, plan, recorder, answers, stall, safe, signal, rest } = this
     // Long after the promised time, a longer wait would not change the verdict.
-    const { progress } = this.run
-    const deadlineMs = progress ? 3 * progress.withinMs : (this.system.readyMs ?? READY_MS)
-    try {
-      await cluster.awaitReady(deadlineMs, options.signal)
-    } catch (error) {
-      if (!options.signal.aborted)
-        recorder.recordObservation({
-          kind: 'unrecovered',
-          afterMs: afterMs(),
-          reason: messageOf(error),
-        })
-      throw error
-    }
-    recorder.recordObservation({ kind: 'recovered', afterMs: afterMs() })
+    const usualMs = run.progress ? 3 * run.progress.withinMs : (this.system.readyMs ?? READY_MS)
+    return new Ending({
+      run,
+      plan,
+      cluster,
+      recorder,
+      answers,
+      stall,
+      safe,
+      signal,
+      environment: this.options.environment,
+      timeoutMs: run.recoveryTimeoutMs ?? usualMs,
+      interpreter: this.interpreters[0]!,
+      generators: rest === undefined ? [plan.generator] : [rest, plan.generator],
+      heal: () => this.heal(),
+      countExits: () => this.countExits(),
+      reachEachNode: () => this.reachEachNode(cluster),
+    })
   }
 
-  /** Reads the final state of every node. If some nodes had no client, each node gets one now. */
-  private async readFinalState(cluster: RunningCluster): Promise<void> {
-    const { run, recorder, plan, options } = this
-    recorder.recordObservation({ kind: 'phase', phase: 'final' })
-    const final = typeof plan.final === 'function' ? plan.final([...this.keys]) : plan.final
-    if (final !== undefined) {
-      const serving = cluster.nodes.filter(({ serves }) => serves).length
-      const isEachNodeUsed = run.placement === 'spread' && run.concurrency >= serving
-      const interpreter = isEachNodeUsed
-        ? this.interpreters[0]!
-        : this.startClients(cluster, serving, 'spread')
-      await interpreter.run(final, AbortSignal.any([options.signal, this.stall.watch()]))
-    }
-    if (!options.signal.aborted) recorder.recordObservation({ kind: 'phase', phase: 'end' })
+  /** If some nodes had no client, each node gets one now. */
+  private reachEachNode(cluster: RunningCluster): Interpreter<Call> {
+    const { placement, concurrency } = this.run
+    const serving = cluster.nodes.filter(({ serves }) => serves).length
+    return placement === 'spread' && concurrency >= serving
+      ? this.interpreters[0]!
+      : this.startClients(cluster, serving, 'spread')
+  }
+
+  private recordMisbehaviour(observation: Observation): void {
+    this.recorder.recordObservation(observation)
+    if (observation.kind === 'exit') this.exits++
+    // The verdict is settled. A restarted program would lack its state, and add anomalies that hide the cause.
+    if (observation.kind !== 'exit' || observation.isNeverIntended) this.nodeFailure.abort()
+  }
+
+  private async countExits(): Promise<number> {
+    await this.nodeWatch?.flush?.()
+    return this.exits
   }
 
   private startClients(
@@ -328,7 +320,11 @@ export class TestRun {
         return plan.guard && run.schedule.calls ? opening.then(plan.guard) : opening
       },
       nodeOf: (thread) => nodeOf(thread).name,
-      safe: new Set(workload.safe),
+      safe: this.safe,
+      // A user's workload may put other values into a data type.
+      checkShape: workload.file === undefined ? shapeChecks[workload.client] : undefined,
+      onMalformed: ({ index: operation, f, node = '' }, message) =>
+        recorder.recordObservation({ kind: 'malformed-answer', operation, f, node, message }),
       timeoutMs,
       record: (event) => {
         if (event.key !== undefined) this.keys.add(event.key)
@@ -339,36 +335,12 @@ export class TestRun {
     return interpreter
   }
 
-  /** Records every change of leader. */
-  private async watchLeaders(cluster: RunningCluster, signal: AbortSignal): Promise<void> {
-    if (this.system.primaries === undefined) return
-    let known = ''
-    while (!signal.aborted) {
-      const primaries = (await cluster.primaries().catch(() => [])).toSorted()
-      if (signal.aborted) return
-      if (primaries.join() !== known)
-        this.recorder.recordObservation({ kind: 'primaries', primaries })
-      known = primaries.join()
-      await sleep(this.clock, milliseconds(OBSERVE_MS), signal)
-    }
-  }
-
-  /** Records the nodes' clock offsets in a run that skews clocks. */
-  private async watchClocks(cluster: RunningCluster, signal: AbortSignal): Promise<void> {
-    const needed = Object.values(listNeeds(this.run.schedule, this.faults)).flat()
-    if (cluster.clocks === undefined || !needed.includes('clock')) return
-    const names = cluster.nodes.map(({ name }) => name)
-    while (!signal.aborted) {
-      const offsets = await measureClockOffsets(cluster, names).catch(() => ({}))
-      if (signal.aborted) return
-      this.recorder.recordObservation({ kind: 'clock', offsets })
-      await sleep(this.clock, milliseconds(CLOCKS_MS), signal)
-    }
-  }
-
   /** Heals all faults once more. It is cheap, and necessary if the run failed halfway. */
   async heal(): Promise<void> {
-    if (this.cluster !== undefined) await healAll(this.faults, this.cluster, this.clock)
+    if (this.cluster !== undefined)
+      await healAll(this.faults, this.cluster, this.clock).catch((error) =>
+        this.blameOrThrow(error),
+      )
   }
 
   /** Records a warning in the history, so that later checks see it. If the history is closed, only prints it. */

@@ -6,11 +6,12 @@
  * is an infrastructure failure and ends the run, because a run without faults proves nothing.
  */
 import { setMaxListeners } from 'node:events'
+import { pluralize } from '../../checkers/shared/format.ts'
 import type { ExecutedEpisode, Schedule, Trigger } from '../../results/schedule.ts'
 import { seconds, sleep } from '../clock.ts'
-import { EnvironmentError } from '../errors.ts'
+import { FaultWithoutEffect } from '../errors.ts'
 import { type ActiveEpisode, Performer, type PerformerOptions } from './performer.ts'
-import { follows, isBefore } from './times.ts'
+import { findAwaitedEpisode, follows, isBefore } from './times.ts'
 import { describeTrigger, type Triggers } from './triggers.ts'
 
 export interface InjectorOptions extends PerformerOptions {
@@ -33,6 +34,8 @@ export class Injector {
   private readonly performer: Performer
   /** Resolved when an episode ends: healed, replaced or skipped. */
   private readonly ends: readonly Deferred[]
+  /** Episodes whose trigger has come. */
+  private readonly triggered = new Set<number>()
   private readonly start: number
 
   /** Schedule times are relative to this call. */
@@ -63,6 +66,37 @@ export class Injector {
       if (!this.performer.isOver(number)) this.recordSkipped(number, 'the main phase ended first')
     const failed = results.find((result) => result.status === 'rejected')
     if (failed) throw failed.reason
+  }
+
+  /**
+   * Slow injections and heals delay the episodes after them, above all on a busy machine. The main phase goes on for
+   * those, because a run that lacks a planned fault has no verdict.
+   * @returns a signal that aborts when they have ended, or with `signal`; undefined if the run need not wait
+   */
+  findLateEpisodes(signal: AbortSignal): AbortSignal | undefined {
+    const { schedule, lenientFaults, recorder } = this.options
+    if (lenientFaults || signal.aborted) return undefined
+    const late = [...schedule.episodes.keys()].filter(
+      (number) => !this.performer.hasBegun(number) && this.willBegin(number),
+    )
+    if (late.length === 0) return undefined
+    if (schedule.calls === undefined) {
+      const message = `the run went on after its time limit for ${pluralize(late.length, 'late fault')}`
+      recorder.recordObservation({ kind: 'warning', message })
+    }
+    const ended = new AbortController()
+    void Promise.all(late.map((number) => this.ends[number]!.promise)).then(() => ended.abort())
+    return AbortSignal.any([signal, ended.signal])
+  }
+
+  /** Whether an episode has begun or waits only for time and other episodes, and not for the tested system. */
+  private willBegin(number: number): boolean {
+    if (this.performer.hasBegun(number)) return true
+    if (this.performer.isOver(number)) return false
+    const { when } = this.episode(number)
+    if (when === undefined || this.triggered.has(number)) return true
+    const awaited = findAwaitedEpisode(when, this.options.schedule.episodes)
+    return awaited !== undefined && this.willBegin(awaited)
   }
 
   /** The results of all finished episodes, in the order of the schedule. */
@@ -123,6 +157,9 @@ export class Injector {
         break
       }
       await this.waitForEnd(active, signal)
+      // Hunts and findings depend on exact times, and nobody reads their warnings.
+      const { lenientFaults, schedule } = this.options
+      if (!lenientFaults && schedule.calls === undefined) await performer.recordRemark(active)
     }
     try {
       // A failed injection may have partial effects, so it is healed too.
@@ -133,7 +170,7 @@ export class Injector {
   }
 
   private reportFailure(message: string): void {
-    if (!this.options.lenientFaults) throw new EnvironmentError(message)
+    if (!this.options.lenientFaults) throw new FaultWithoutEffect(message)
     this.options.recorder.recordObservation({ kind: 'warning', message })
   }
 
@@ -172,7 +209,10 @@ export class Injector {
     const either = AbortSignal.any([signal, late.signal])
     const came = await triggers.waitFor(trigger, cluster.nodes, either)
     cancel()
-    if (came) return true
+    if (came) {
+      this.triggered.add(number)
+      return true
+    }
     const patience = late.signal.aborted ? `within ${trigger.within} s` : 'during the main phase'
     this.recordSkipped(number, `${describeTrigger(trigger)} did not happen ${patience}`)
     return false

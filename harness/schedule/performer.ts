@@ -3,6 +3,7 @@
  * schedule.
  */
 import type { Evidence, Json } from '../../checkers/shared/fault-events.ts'
+import { defined } from '../../results/defined.ts'
 import type { ExecutedEpisode, PlannedEpisode, Schedule } from '../../results/schedule.ts'
 import { type Clock, milliseconds, sleep } from '../clock.ts'
 import { EnvironmentError, messageOf } from '../errors.ts'
@@ -67,6 +68,7 @@ export class Performer {
   private readonly results = new Map<number, ExecutedEpisode>()
   /** Episodes whose faults are in place: they may prevent that another one heals. */
   private readonly active = new Set<number>()
+  private readonly begun = new Set<number>()
   private readonly start: number
 
   /** Times in the executed schedule are relative to this call. */
@@ -79,6 +81,10 @@ export class Performer {
     return [...this.results].toSorted(([a], [b]) => a - b).map(([, episode]) => episode)
   }
 
+  hasBegun(number: number): boolean {
+    return this.begun.has(number)
+  }
+
   isOver(number: number): boolean {
     return this.results.has(number)
   }
@@ -89,8 +95,14 @@ export class Performer {
     const { fault: name, plan } = this.episode(number)
     const fault = this.options.faults.get(name)!
     const cluster = { ...this.options.cluster, random: random.fork(`targets/${number}`) }
-    recorder.recordFault(name, 'invoke', { phase: 'inject', episode: number, planned: plan })
+    recorder.recordFault(name, 'invoke', {
+      phase: 'inject',
+      episode: number,
+      planned: plan,
+      ...defined({ harm: fault.harm }),
+    })
     const startedAt = clock.now()
+    this.begun.add(number)
     this.active.add(number)
     let injection: Injection | undefined
     let installed: number | undefined
@@ -121,6 +133,20 @@ export class Performer {
       installMs,
       evidence,
     }
+  }
+
+  /** Records as a warning what the fault has to say about an episode that is about to end. */
+  async recordRemark({ number, injection }: ActiveEpisode): Promise<void> {
+    const { cluster, faults, recorder } = this.options
+    const fault = faults.get(this.episode(number).fault)!
+    if (fault.remark === undefined || injection === undefined) return
+    // A failure here must not prevent the heal.
+    const remark = await fault.remark(cluster, injection).catch(() => undefined)
+    if (remark === undefined) return
+    recorder.recordObservation({
+      kind: 'warning',
+      message: `${this.formatName(number)}: ${remark}`,
+    })
   }
 
   /** Heals an episode's fault and verifies that it is gone. @throws EnvironmentError if it is not */

@@ -122,8 +122,8 @@ class Composed {
       all.flatMap(({ name }) => (this.serviceOf(name) === other ? [name] : []))
     const spec = specOf(file, { service, node, participants }, containersOf)
     const { restart = 'no' } = file.service(service)
-    const isHelper = this.selection.helpers.includes(service)
-    if (!isHelper || restart === 'no' || restart === 'false') return spec
+    if (restart === 'no' || restart === 'false') return spec
+    if (!this.selection.helpers.includes(service)) return { ...spec, isSupervised: true }
     return { ...spec, settings: { ...spec.settings, restarts: true } }
   }
 

@@ -7,7 +7,7 @@ import type { Catalog } from '../catalog.ts'
 import { milliseconds, realClock, sleep } from '../clock.ts'
 import { type ClusterRequest, type RunningCluster, realEnvironment } from '../cluster/cluster.ts'
 import { UNKNOWN_VERSION } from '../cluster/versions.ts'
-import { BrokenClient, EnvironmentError, messageOf, UsageError } from '../errors.ts'
+import { BrokenClient, EnvironmentError, messageOf, NotReady, UsageError } from '../errors.ts'
 import type { ClientContext } from '../plugin/client.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { Protocol, Target } from '../plugin/protocol.ts'
@@ -94,12 +94,10 @@ const connect = (
           wasReady = true
           return
         } catch (error) {
-          if (
-            error instanceof UsageError ||
-            error instanceof BrokenClient ||
-            cluster.uptimeMs() > deadline
-          )
-            throw new EnvironmentError(`not ready: ${messageOf(error)}`)
+          const reason = messageOf(error)
+          if (error instanceof UsageError || error instanceof BrokenClient)
+            throw new EnvironmentError(`not ready: ${reason}`)
+          if (cluster.uptimeMs() > deadline) throw new NotReady(`not ready: ${reason}`, reason)
         }
     },
     saveLogs: async () => {},

@@ -22,6 +22,9 @@ export interface ProgramSystem {
 
 const USUAL_NODES = 5
 
+/** Three times as long as Maelstrom waits after the last fault. */
+const RECOVERY_MS = 30_000
+
 /** The catalog has only the workload and the faults that work with it. @throws UsageError */
 export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
   const workload = find('workload', catalog.programWorkloads, given.workload)
@@ -36,6 +39,7 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
       Array.from({ length }, (_, nth) => ({ name: `n${nth}`, role: 'server', serves: true })),
     keepsClientLinks: true,
     ready: async () => {},
+    readyMs: RECOVERY_MS,
     clients: { program: workload.open },
     claims: () => ({ program: workload.claim }),
   }

@@ -81,13 +81,13 @@ test.each([
     'prints garbage',
     'if (requests > 3) console.log("oops")',
     '',
-    /^253 .*n0 printed 'oops': expected one JSON.*echo: valid/,
+    /^1 .*protocol-error: .*n0 printed 'oops': expected one JSON/,
   ],
   [
     'exits at the start',
     'console.error("no config"); process.exit(3)',
     '',
-    /^253 PROGRAM FAILURE n0 ended with exit code 3;.* 'no config'/,
+    /^253 \w+ FAILURE n0 ended with exit code 3;.* 'no config'/,
   ],
   [
     'prints half a line',
@@ -106,13 +106,13 @@ test.each([
     'answers in another form',
     'delete answer.echo',
     '',
-    /^253 .*n0 answered echo with .*echo: .*expected/,
+    /^1 .*malformed-answer: .*echo_ok.*expected another echo/,
   ],
   [
     'is wrong and then crashes',
     'answer.echo = 1; if (requests > 5) throw 1',
     '',
-    /^1 .*wrong-echo.*n0 ended/,
+    /^1 .*crash: n0 ended.*wrong-echo/,
   ],
   [
     'does not answer',

@@ -30,6 +30,7 @@ export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Distur
 const EXECUTED_FIELDS = [
   ...(['system', 'options', 'workload', 'seed', 'timeLimitS'] as const),
   ...(['rate', 'concurrency', 'placement', 'operationTimeoutMs', 'lenientFaults'] as const),
+  'recoveryTimeoutMs',
 ] satisfies (keyof RunRecord)[]
 
 export const encodeJob = (whole: RunRecord, disturbance: Disturbance): Buffer => {

@@ -69,6 +69,7 @@ export const defineClockFault = <P extends ClockPlan, S extends SkewRecord>({
   defineNodeFault<P, 'clock', Done<S>>({
     ...fault,
     needs: ['clock'],
+    harm: 'may-end-any-node',
     acts: 'clock',
     async inject(cluster, nodes, plan) {
       await cluster.clocks.set(nodes, skew(plan), plan)

@@ -83,6 +83,7 @@ export const defineDamageFault = <P extends DamagePlan>({
     unknownNodes: (plan, topology) => unknownTargets(plan.targets, topology),
     refuses: refuseDamage,
     needs: ['files', 'processes'],
+    harm: 'damages-data',
     plan: (topology, random) =>
       ({
         targets: planDamageTargets(topology),

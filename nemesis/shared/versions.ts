@@ -49,6 +49,8 @@ export const defineVersionFault = (by: 1 | -1, summary: string): Fault<Plan, Don
       return Math.max(1, listSteps(steps, [newest], by).length - 1)
     },
     needs: ['versions', 'processes'],
+    // An older version may refuse the data of a newer one.
+    ...(by === -1 ? { harm: 'damages-data' } : {}),
     acts: 'node',
     evidence: 'the image of each running node has the other version',
     plan: ({ members }, random, nth) => ({

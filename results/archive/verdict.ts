@@ -24,6 +24,8 @@ const anomaly = z.object({
     .array(edge)
     .exactOptional()
     .describe('ordering constraints that contradict each other, cycle first'),
+  node: z.string().exactOptional().describe('node that misbehaved'),
+  time: z.number().exactOptional().describe('when it happened, if no operation shows it; ns'),
 })
 
 const order = z.object({ key: key.exactOptional(), ops: z.array(index) })

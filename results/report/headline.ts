@@ -58,7 +58,8 @@ const DOCUMENTED_AT_BEST_EFFORT: ReadonlySet<string> = new Set([
 
 /** A user's own workload may check a stronger level than the promised one, and the headline must not hide that. */
 const describePromise = ({ run, verdict: { placement, anomalies } }: Findings): string => {
-  if (run === undefined) return ''
+  // A crash or an outage has nothing to do with the consistency level.
+  if (run === undefined || anomalies[0]?.checker.startsWith('run-')) return ''
   const model = line(run.claim.model, 60)
   if (model === 'best-effort' && DOCUMENTED_AT_BEST_EFFORT.has(anomalies[0]?.type ?? ''))
     return ` (promised: ${model}; the vendor documents that this can happen)`
@@ -102,11 +103,11 @@ const FOUND_MAX = 6
 export const passed = ({ verdict }: Findings): readonly string[] =>
   passedCheckers(verdict).map((name) => `${line(name, 60)}: valid`)
 
-/** The checkers that found no violation, without those that only measure. */
+/** The checkers that found no violation, without those that only measure or judge the run as a whole. */
 const passedCheckers = ({ checkers }: VerdictRecord): readonly string[] =>
   Object.keys(checkers).filter(
     (name) =>
-      checkers[name]!.valid === true && !['stats', 'availability', 'performance'].includes(name),
+      checkers[name]!.valid === true && !/^(stats|availability|performance|run-.*)$/.test(name),
   )
 
 const describeViolation = (findings: Findings): string => {
@@ -121,10 +122,20 @@ const describeViolation = (findings: Findings): string => {
   }
   const others = verdict.anomalies.length - 1
   const more = others === 0 ? '' : `, and ${counted(others, 'more anomaly', 'more anomalies')}`
+  const misbehaviour = misbehaviours.get(anomaly.type)
+  if (misbehaviour !== undefined)
+    return `${system} ${misbehaviour}: ${line(anomaly.summary)}${more}`
   const describe = findSubject(anomaly) && anomalySentences[anomaly.type]
   const sentence = describe?.(anomaly, findings)
   return `${system} ${sentence ?? `shows ${line(anomaly.type, 60)}: ${line(anomaly.summary)}`}${more}`
 }
+
+/** Anomalies that break no consistency level, and whose summaries name the node and quote its log. */
+const misbehaviours: ReadonlyMap<string, string> = new Map([
+  ['crash', 'crashed'],
+  ['malformed-answer', 'answered garbage'],
+  ['protocol-error', 'broke the protocol'],
+])
 
 /** What a checker judges, and what an update of it is called. */
 interface Subject {

@@ -45,6 +45,7 @@ export const worthReading = (history: History, { anomalies }: VerdictRecord): re
   const moments = [
     ...faults.flatMap(({ fromNs, toNs }) => [fromNs, toNs]),
     ...leaderChanges.map(({ timeNs }) => timeNs),
+    ...anomalies.slice(0, PROOFS_MAX).flatMap((anomaly) => anomaly.time ?? []),
     ...time.filter((_, position) => proven.has(index[position]!)),
   ]
   return moments.map((moment) => [moment - NEAR_NS, moment + NEAR_NS])

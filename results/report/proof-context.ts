@@ -12,15 +12,16 @@ import { counted, seconds } from './text.ts'
 
 /** @param isRecorded whether the history records faults; if not, the absence of a fault means nothing */
 export const proofContext = (
-  { active, lastBefore, leaderChanges, total }: Proof,
+  { active, lastBefore, leaderChanges, total, anomaly }: Proof,
   isRecorded: boolean,
 ) => {
-  const span = total === 1 ? 'during the operation' : 'between the first and the last operation'
+  const span =
+    ['at that time', 'during the operation'][total] ?? 'between the first and the last operation'
   const before =
     lastBefore === undefined
       ? ''
       : `; the last one before, ${lastBefore.name} on ${lastBefore.targets}, ended at ${seconds(lastBefore.toNs, 1)} s`
-  const isQuiet = active.length === 0 && total > 0 && isRecorded
+  const isQuiet = active.length === 0 && (total > 0 || anomaly.time !== undefined) && isRecorded
   return {
     heading: `faults ${span}`,
     faults: active.map((fault) => ({ says: describeFault(fault), evidence: fault.evidence })),

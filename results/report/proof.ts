@@ -30,12 +30,17 @@ export const proof = (
   // The last operation is often the final read.
   const kept = all.length <= limit ? all : [...all.slice(0, limit - 1), ...all.slice(-1)]
   const operations = kept.map((operation) => operationView(operation, width))
-  const first = Math.min(...all.map(({ invoke }) => invoke.time))
-  const last = Math.max(...all.map(({ invoke, completion }) => completion?.time ?? invoke.time))
+  // An anomaly such as a crash has a time instead of operations.
+  const moment = anomaly.time === undefined ? [] : [anomaly.time]
+  const first = Math.min(...moment, ...all.map(({ invoke }) => invoke.time))
+  const last = Math.max(
+    ...moment,
+    ...all.map(({ invoke, completion }) => completion?.time ?? invoke.time),
+  )
   // All faults between the invocation of the first operation and the completion of the last: the fault that loses a
   // write often begins after the write is acknowledged, and is healed before the next read.
   const active = events.faults.filter(({ fromNs, toNs }) => fromNs <= last && toNs >= first)
-  const isQuiet = active.length === 0 && all.length > 0
+  const isQuiet = active.length === 0 && all.length + moment.length > 0
   return {
     anomaly,
     /** In the order of their invocations; if there are too many, the first ones and the last. */

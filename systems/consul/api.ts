@@ -3,6 +3,7 @@
  * are in base64 in answers, and plain in requests.
  */
 import { type ClientContext, type ClusterNode, DefiniteError } from '../../harness/index.ts'
+import { parseJson } from '../shared/clients.ts'
 import { HttpConnection } from '../shared/http.ts'
 
 export const API_PORT = 8500
@@ -49,14 +50,14 @@ export class Api extends HttpConnection {
   async put<Reply>(path: string, content: unknown, signal: AbortSignal): Promise<Reply> {
     const { status, body } = await this.request('PUT', path, content, signal)
     if (status !== 200) throw new ConsulError(body.trim())
-    return JSON.parse(body) as Reply
+    return parseJson(body) as Reply
   }
 
   /** Asks a server about itself. @throws as `put` */
   async ask<Reply>(path: string, signal: AbortSignal): Promise<Reply> {
     const { status, body } = await this.request('GET', path, undefined, signal)
     if (status !== 200) throw new ConsulError(body.trim())
-    return JSON.parse(body) as Reply
+    return parseJson(body) as Reply
   }
 
   /**
@@ -69,7 +70,7 @@ export class Api extends HttpConnection {
     const { status, body } = await this.request('PUT', path, content, signal)
     if (status === 409) throw new DefiniteError(reasonIn(body))
     if (status !== 200) throw new ConsulError(body.trim())
-    const { Results } = JSON.parse(body) as {
+    const { Results } = parseJson(body) as {
       readonly Results: readonly { readonly KV: Entry }[] | null
     }
     return (Results ?? []).map(({ KV }) => KV)
@@ -87,7 +88,7 @@ export class Api extends HttpConnection {
     const { status, body, headers } = await this.request('GET', path, undefined, signal)
     if (status !== 200 && !(status === 404 && body === '')) throw new ConsulError(body.trim())
     return {
-      found: status === 404 ? [] : (JSON.parse(body) as readonly Found[]),
+      found: status === 404 ? [] : (parseJson(body) as readonly Found[]),
       index: Number(headers['x-consul-index']),
     }
   }

@@ -3,6 +3,7 @@
  * numbers are strings. Fields with a zero value are missing: `succeeded` is absent when false.
  */
 import type { ClusterNode } from '../../harness/index.ts'
+import { parseJson } from '../shared/clients.ts'
 import { CLIENT_PORT } from '../shared/etcd-member.ts'
 import { HttpConnection } from '../shared/http.ts'
 
@@ -50,7 +51,7 @@ export class Gateway extends HttpConnection {
     const place = isBeta ? path.replace(/^\/v3\//, '/v3beta/') : path
     const { status, body } = await this.request('POST', place, request, signal)
     if (status !== 200) throw new EtcdError(errorMessage(status, body))
-    return JSON.parse(body) as Reply
+    return parseJson(body) as Reply
   }
 }
 

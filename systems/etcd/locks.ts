@@ -12,7 +12,7 @@ import {
   type LockCall,
   type SetCall,
 } from '../../harness/index.ts'
-import { messageOf } from '../shared/clients.ts'
+import { messageOf, parseJson } from '../shared/clients.ts'
 import { classifyError } from './errors.ts'
 import { decode, encode, Gateway, type RangeReply, type TxnReply } from './gateway.ts'
 import type { etcdOptions } from './options.ts'
@@ -82,7 +82,7 @@ const renew = async (gateway: Gateway, { lease }: HeldLock, signal: AbortSignal)
 const elements = async (gateway: Gateway, signal: AbortSignal): Promise<readonly number[]> => {
   const { kvs } = await gateway.call<RangeReply>('/v3/kv/range', { key: KEY }, signal)
   const value = kvs?.[0]?.value
-  return value === undefined ? [] : (JSON.parse(decode(value)) as number[])
+  return value === undefined ? [] : (parseJson(decode(value)) as number[])
 }
 
 /** The condition that a lock is still held. */

@@ -1,7 +1,14 @@
 /** The REST client against servers that keep their word, refuse, or answer nonsense, on loopback. */
 import { createServer, type RequestListener } from 'node:http'
 import { afterEach, describe, expect, test } from 'vitest'
-import { type Call, type Client, DefiniteError, Refused, type Target } from '../../harness/index.ts'
+import {
+  type Call,
+  type Client,
+  DefiniteError,
+  MalformedAnswer,
+  Refused,
+  type Target,
+} from '../../harness/index.ts'
 import { clusterOf, Loopback } from '../../harness/testing/loopback.ts'
 import http from './http.ts'
 
@@ -108,11 +115,33 @@ describe('the REST client', () => {
     await closed.close()
   })
 
-  test.each(['not JSON', '"5"', '1.5', '{"value": 5}'])('takes %j for no value', async (body) => {
-    const target = await targetOf((_, response) => void response.end(body))
-    const client = await http.clients.register(target)
-    const error = await failure(client, { f: 'read', key: 1, value: null })
-    expect((error as Error).message).toMatch(/^the server answered .*: expected/)
+  test.each(['not JSON', '"5"', '1.5', '{"value": 5}'])(
+    'the body %j is a malformed answer',
+    async (body) => {
+      const target = await targetOf((_, response) => void response.end(body))
+      const client = await http.clients.register(target)
+      const error = await failure(client, { f: 'read', key: 1, value: null })
+      expect(error).toBeInstanceOf(MalformedAnswer)
+      await client.close()
+    },
+  )
+
+  test.each([
+    ['an error status', 'HTTP/1.1 500 Oops\r\ncontent-length: 7\r\n\r\nrubbish', false],
+    [
+      'a body that is shorter than its length',
+      'HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n[1,',
+      false,
+    ],
+    ['a cut body without a length', 'HTTP/1.0 200 OK\r\n\r\n[1,', false],
+    ['a cut header', 'HTTP/1.1 200 OK\r\ncontent-le', false],
+    ['text without a length', 'HTTP/1.0 200 OK\r\n\r\nrubbish', true],
+    ['something other than HTTP', 'rubbish\r\n', true],
+  ])('%s: %j is malformed: %s', async (_, bytes, isMalformed) => {
+    const client = await http.clients.set(await targetOf(({ socket }) => void socket.end(bytes)))
+    const error = await failure(client, { f: 'read', value: null })
+    expect(error).toBeInstanceOf(Error)
+    expect(error instanceof MalformedAnswer).toBe(isMalformed)
     await client.close()
   })
 

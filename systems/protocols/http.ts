@@ -15,6 +15,7 @@ import {
   BrokenClient,
   type Client,
   DefiniteError,
+  MalformedAnswer,
   type OpenTarget,
   type Protocol,
   type ReadWriteCall,
@@ -23,13 +24,13 @@ import {
   type SetCall,
   type Target,
 } from '../../harness/index.ts'
-import { clientOn, messageOf, onRegisters, onSet } from '../shared/clients.ts'
+import { clientOn, messageOf, onRegisters, onSet, parseJson } from '../shared/clients.ts'
 import { withConnection } from '../shared/health.ts'
 import { HttpConnection, neverConnected, readHttpDate } from '../shared/http.ts'
 
 const READY_MS = 1000
 const REQUEST_TIMEOUT = 408
-/** How much of an invalid answer is quoted, in characters. */
+/** How much of an error's body is quoted, in characters. */
 const QUOTED = 200
 
 type Answer = Awaited<ReturnType<HttpConnection['request']>>
@@ -71,7 +72,7 @@ const openSet = async (target: Target): Promise<Client<SetCall>> => {
     read: async (signal) => {
       const found = jsonOf(await server.request('GET', path, undefined, signal))
       if (Array.isArray(found)) return found.map(whole)
-      throw new Error(`the server answered ${quoted(found)}: expected a list of whole numbers`)
+      throw new MalformedAnswer(found, 'a list of integers')
     },
     add: async (element, signal) =>
       done(await server.request('PUT', `${path}/${element}`, element, signal)),
@@ -79,8 +80,12 @@ const openSet = async (target: Target): Promise<Client<SetCall>> => {
   return clientOn(server, elements, classifyError)
 }
 
-const classifyError = (error: unknown): unknown =>
-  neverConnected(error) ? new DefiniteError(messageOf(error)) : error
+const classifyError = (error: unknown): unknown => {
+  if (neverConnected(error)) return new DefiniteError(messageOf(error))
+  const { name, data } = Object(error) as { readonly name?: string; readonly data?: string }
+  // The parser has no data to show if the connection ended in the middle of an answer.
+  return name === 'HTTPParserError' && data ? new MalformedAnswer(data, 'HTTP') : error
+}
 
 /** The server may answer the value that it has instead. */
 const refused = (from: number, to: number, body: string): DefiniteError => {
@@ -99,23 +104,26 @@ const done = ({ status, body }: Answer): void => {
   throw isRefused ? new DefiniteError(message) : new Error(message)
 }
 
+/** The beginning of a valid answer, which is a number, null, or a list of numbers. */
+const UNFINISHED = /^\s*(\[[-\d\s,]*|-|n|nu|nul)?$/
+
+/** @throws as `done`; MalformedAnswer */
 const jsonOf = (answer: Answer): unknown => {
   done(answer)
-  try {
-    return JSON.parse(answer.body)
-  } catch {
-    throw new Error(`the server answered ${quoted(answer.body)}: expected JSON`)
-  }
+  const { body, headers } = answer
+  // Without these headers the body ends with the connection, so a server that was killed leaves a part of it.
+  const isDelimited = 'content-length' in headers || 'transfer-encoding' in headers
+  if (!isDelimited && UNFINISHED.test(body))
+    throw new Error('the connection closed before the answer was complete')
+  return parseJson(body)
 }
 
 const wholeOrNull = (value: unknown): number | null => (value === null ? null : whole(value))
 
 const whole = (value: unknown): number => {
   if (Number.isSafeInteger(value)) return value as number
-  throw new Error(`the server answered ${quoted(value)}: expected a whole number`)
+  throw new MalformedAnswer(value, 'an integer')
 }
-
-const quoted = (value: unknown): string => JSON.stringify(value).slice(0, QUOTED)
 
 export default {
   summary: 'a small REST interface: GET, PUT and POST of JSON (docs/your-system.md)',

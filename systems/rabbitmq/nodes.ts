@@ -43,6 +43,8 @@ export const spec = (node: Peer, peers: readonly Peer[], options: RabbitOptions)
     [QUEUE_TYPE_FILE]: options.queue,
   },
   dataFolder: DATA_FOLDER,
+  // A node gives up its start if it reaches no peer, and systemd starts it again.
+  isSupervised: true,
   settings: { init: true, hosts: peers.map(({ name, address }) => `${name}:${address}`) },
 })
 

@@ -6,6 +6,7 @@ import {
   type Call,
   type Client,
   DefiniteError,
+  MalformedAnswer,
   Refused,
   type RegisterCall,
   type SetCall,
@@ -86,7 +87,7 @@ export const readFirst = async <T>(read: Promise<T>): Promise<T> => {
   try {
     return await read
   } catch (error) {
-    throw new DefiniteError(`read: ${messageOf(error)}`)
+    throw new DefiniteError(`read: ${messageOf(error)}`, { cause: error })
   }
 }
 
@@ -94,12 +95,21 @@ export const readFirst = async <T>(read: Promise<T>): Promise<T> => {
 export const wholeOrNull = (found: unknown): number | null =>
   found === undefined || found === null ? null : parseWhole(found)
 
-/** A whole number that a system keeps, perhaps as text. @throws when it returned something else */
+/** A whole number that a system keeps, perhaps as text. @throws MalformedAnswer if it returned something else */
 export const parseWhole = (found: unknown): number => {
-  const value = typeof found === 'string' && found !== '' ? Number(found) : found
-  if (typeof value !== 'number' || !Number.isSafeInteger(value))
-    throw new Error(`the system returned ${JSON.stringify(found)}: expected a whole number`)
-  return value
+  // `Number` would also accept blanks and "0x1f". A numeric column of SQL may add zeros.
+  const value = typeof found === 'string' && /^-?\d+(\.0+)?$/.test(found) ? Number(found) : found
+  if (!Number.isSafeInteger(value)) throw new MalformedAnswer(found, 'an integer')
+  return value as number
+}
+
+/** Parses the JSON in an answer. @throws MalformedAnswer */
+export const parseJson = (text: string): unknown => {
+  try {
+    return JSON.parse(text)
+  } catch {
+    throw new MalformedAnswer(text, 'JSON')
+  }
 }
 
 export const messageOf = (error: unknown): string =>

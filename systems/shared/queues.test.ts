@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Cluster, QueueCall } from '../../harness/index.ts'
+import { MalformedAnswer } from '../../harness/index.ts'
 import { onQueue } from './queues.ts'
 
 const never = new AbortController().signal
@@ -28,7 +29,7 @@ describe('a dequeue', () => {
 
   it('does not acknowledge what is no element', async () => {
     const { acknowledged, perform } = queueOf(['x'])
-    await expect(perform(dequeue, never)).rejects.toThrow('expected a whole number')
+    await expect(perform(dequeue, never)).rejects.toThrow(MalformedAnswer)
     expect(acknowledged).toEqual([])
   })
 

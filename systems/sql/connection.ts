@@ -68,7 +68,7 @@ export const transaction = async <T>(
     // Closing the connection releases the locks of the transaction.
     connection.close()
     if (error instanceof DefiniteError) throw error
-    throw new DefiniteError(messageOf(error))
+    throw new DefiniteError(messageOf(error), { cause: error })
   }
   try {
     await connection.commit()

@@ -3,13 +3,13 @@ import { z } from 'zod'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
 import {
   type Body,
-  BrokenClient,
   type Call,
   type Checker,
   type Claim,
   type Client,
   DefiniteError,
   isDefinite,
+  MalformedAnswer,
   type OpenClient,
   type Options,
   type ProgramWorkload,
@@ -26,7 +26,10 @@ export class Refusal extends DefiniteError {
   }
 }
 
-/** Sends a request and returns its answer. @throws Refusal; BrokenClient if the answer has another form; Error if the outcome is unknown */
+/**
+ * Sends a request and returns its answer.
+ * @throws Refusal; MalformedAnswer if the answer has another form; Error if the outcome is unknown
+ */
 export type Ask = <Answer>(body: Body, answer?: z.ZodType<Answer>) => Promise<Answer>
 
 /** Go writes an empty list as null. */
@@ -50,18 +53,13 @@ export const openWith =
         perform(call as C, async (body, schema) => {
           // The operation's own timeout comes first.
           const answer = await conversation.request(body, signal, 2 * timeoutMs)
-          return readAnswer(`${node.name} answered ${body.type}`, `${body.type}_ok`, answer, schema)
+          return readAnswer(`${body.type}_ok`, answer, schema)
         }),
       close: () => conversation.close(),
     }
   }
 
-const readAnswer = <Answer>(
-  who: string,
-  type: string,
-  answer: Body,
-  schema?: z.ZodType<Answer>,
-): Answer => {
+const readAnswer = <Answer>(type: string, answer: Body, schema?: z.ZodType<Answer>): Answer => {
   if (answer.type === 'error') {
     const code = answer.code as number
     const text = `error ${code}: ${String(answer.text ?? 'no text').slice(0, 300)}`
@@ -70,11 +68,11 @@ const readAnswer = <Answer>(
   const { data, error } = schema?.safeParse(answer) ?? {}
   if (answer.type === type && error === undefined) return data as Answer
   const issue = error?.issues[0]
-  const why =
+  const expected =
     answer.type === type
-      ? `${issue?.path.join('.')}: ${issue?.message.replace('Invalid input: ', '')}`
-      : `expected the type ${type}`
-  throw new BrokenClient(`${who} with ${JSON.stringify(answer).slice(0, 200)}: ${why}`)
+      ? `another ${issue?.path.join('.')} (${issue?.message.replace('Invalid input: ', '')})`
+      : `the type ${type}`
+  throw new MalformedAnswer(answer, expected)
 }
 
 export const promise = (model: Claim['model'], says: string): Claim => ({

@@ -1,6 +1,7 @@
 /** Reads what nodes have printed, over all their restarts, also after a kill. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { SEARCHED_LINES } from '../logged-error.ts'
 import { attempt, type Engine } from './engine.ts'
 import type { DockerNode } from './node.ts'
 
@@ -26,6 +27,12 @@ export const saveLogs = async (
 export const lastLines = async (node: DockerNode, lines: number): Promise<readonly string[]> => {
   const log = await readLog(node.engine, node, { tail: lines, timestamps: false })
   return log.toString('utf8').split('\n').filter(Boolean)
+}
+
+/** The last lines that a node has printed since a time, without times; enough to find an error in them. */
+export const readOutput = async (node: DockerNode, since: Date): Promise<readonly string[]> => {
+  const options = { tail: SEARCHED_LINES, timestamps: false, since: since.getTime() / 1000 }
+  return (await readLog(node.engine, node, options)).toString('utf8').split('\n')
 }
 
 const readLog = (

@@ -13,6 +13,7 @@ import {
   grudgeScript,
   grudgeTable,
   type ProbeCounts,
+  parseCounters,
   parseProbeCounts,
   probePort,
   probeScript,
@@ -51,6 +52,12 @@ export const nodeNetwork = (agentOf: AgentOf, ends: Ends): Network => {
     },
     clear: async () => {
       await onEach((member) => nft(member, deleteTables([grudgeTable, probeTable])))
+    },
+    countDropped: async () => {
+      const tables = await onEach((member) =>
+        agentOf(member).runIn(member.pid, ['nft', '-j', 'list', 'table', 'inet', grudgeTable]),
+      )
+      return tables.flatMap(parseCounters).reduce((sum, { packets }) => sum + packets, 0)
     },
     probe: async () => {
       const peersOf = (member: NetworkMember) => members.filter((peer) => peer !== member)

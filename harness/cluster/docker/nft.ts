@@ -39,9 +39,11 @@ const dropChain = (
     ? []
     : [
         passNeighbours,
-        ...familiesOf(members).map(
-          ({ family, addresses }) => `${family} ${side} { ${addresses.join(', ')} } counter drop`,
-        ),
+        ...familiesOf(members).flatMap(({ family, addresses }) => {
+          const match = `${family} ${side} { ${addresses.join(', ')} }`
+          // Only the system's own traffic is counted.
+          return [`${match} udp dport ${probePort} drop`, `${match} counter drop comment "cut"`]
+        }),
       ]),
   '}',
 ]

@@ -91,6 +91,7 @@ export interface DockerNode {
   /** Undefined if it has no volume of its own. */
   readonly dataFolder: string | undefined
   readonly stopSignal: string
+  readonly isSupervised: true | undefined
   /** The loop device of the data folder, if that is a file system of its own. */
   readonly device: string | undefined
   /** The image and labels of containers that help with this node. */
@@ -121,6 +122,7 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
     networkPid,
     dataFolder: request.spec.dataFolder,
     stopSignal: request.spec.stopSignal ?? 'SIGTERM',
+    isSupervised: request.spec.isSupervised,
     helperImage: request.agentImage,
     labels: request.labels,
   }

@@ -11,6 +11,7 @@ import { findNode } from '../cluster.ts'
 import type { Agent } from './agent.ts'
 import { inspectNode, onNodes, pidOf } from './containers.ts'
 import { attempt, type Engine } from './engine.ts'
+import type { ExitWatcher } from './exits.ts'
 import { joinFrames, lastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
@@ -66,15 +67,21 @@ export const nodeProcesses = (
   engine: Engine,
   agent: Agent,
   nodes: readonly DockerNode[],
+  exits: ExitWatcher,
 ): Processes => {
   const onEach = onNodes(nodes)
   const container = (node: DockerNode) => engine.getContainer(node.container)
 
   return {
-    kill: (names) => onEach(names, (node) => kill(engine, node)),
+    kill: (names) =>
+      onEach(names, (node) => exits.whileEnding(node, 'kill', () => kill(engine, node))),
     terminate: (names, graceMs) =>
-      Promise.all(names.map((name) => terminate(engine, findNode(nodes, name), graceMs))),
-    start: (names) => onEach(names, (node) => start(engine, node)),
+      Promise.all(
+        names
+          .map((name) => findNode(nodes, name))
+          .map((node) => exits.whileEnding(node, 'stop', () => terminate(engine, node, graceMs))),
+      ),
+    start: (names) => onEach(names, (node) => start(engine, node, exits)),
     pause: (names) =>
       onEach(names, (node) =>
         attempt(`pause ${node.name}`, () => freeze(container(node)), alreadySo),
@@ -136,8 +143,13 @@ const terminate = async (engine: Engine, node: DockerNode, graceMs: number): Pro
   return ended(first)
 }
 
-const start = async (engine: Engine, node: DockerNode): Promise<void> => {
-  await attempt(`start ${node.name}`, () => engine.getContainer(node.container).start(), alreadySo)
+const start = async (engine: Engine, node: DockerNode, exits: ExitWatcher): Promise<void> => {
+  const container = engine.getContainer(node.container)
+  const request = () => container.start().then(() => true)
+  await exits.whileStarting(
+    node,
+    async () => (await attempt(`start ${node.name}`, request, alreadySo)) ?? false,
+  )
   if ((await inspectNode(node)).State.Running) return
   const lines = await lastLines(node, 5)
   throw new EnvironmentError(`${node.name} ended as soon as it started: ${lines.join('; ')}`)

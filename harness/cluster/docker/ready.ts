@@ -3,7 +3,7 @@
  * once, because nothing would start it again.
  */
 import { milliseconds, realClock, sleep } from '../../clock.ts'
-import { BrokenClient, EnvironmentError, messageOf, UsageError } from '../../errors.ts'
+import { BrokenClient, messageOf, NotReady, UsageError } from '../../errors.ts'
 import { inspectNode } from './containers.ts'
 import { lastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
@@ -38,8 +38,9 @@ export const awaitReady = async (request: ReadyRequest): Promise<void> => {
   }
   await failIfOneEnded(request)
   const quoted = await quoteLogs(nodesNamedIn(reason, nodes))
-  throw new EnvironmentError(
+  throw new NotReady(
     `${systemName} is not ready after ${deadlineMs / 1000} s: ${reason}${quoted}`,
+    reason,
   )
 }
 
@@ -70,7 +71,8 @@ const failIfOneEnded = async ({ nodes, systemName }: ReadyRequest): Promise<void
   if (ended.length === 0) return
   const names = ended.map(({ node, ExitCode }) => `${node.name} (exit code ${ExitCode})`)
   const quoted = await quoteLogs(ended.map(({ node }) => node))
-  throw new EnvironmentError(`${systemName} is not ready: ${names.join(', ')} ended${quoted}`)
+  const reason = `${names.join(', ')} ended`
+  throw new NotReady(`${systemName} is not ready: ${reason}${quoted}`, reason)
 }
 
 /** The nodes that a reason names, or all of them. */

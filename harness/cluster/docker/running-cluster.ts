@@ -13,10 +13,11 @@ import { inspectNode } from './containers.ts'
 import { nodeDisks } from './disks/disks.ts'
 import { syncVolumes } from './disks/storage.ts'
 import type { Engine } from './engine.ts'
+import { ExitWatcher } from './exits.ts'
 import { nodeLogs } from './follow.ts'
 import type { Images } from './images.ts'
 import { joinClocks, joinDisks, joinProcesses, joinResources } from './join-hosts.ts'
-import { saveLogs } from './logs.ts'
+import { readOutput, saveLogs } from './logs.ts'
 import { nodeMessages } from './messages.ts'
 import { nodeNetwork } from './network.ts'
 import { type DockerNode, writeFiles } from './node.ts'
@@ -64,11 +65,8 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   const nodes = parts.nodes.slice(0, own)
   const outside = new Set(parts.nodes.slice(own).map(({ name }) => name))
   const joined = new Set<string>()
-  const processes = insideOnly(
-    joinProcesses(onHosts(hosts, parts.nodes, nodeProcesses)),
-    outside,
-    system,
-  )
+  const exits = new ExitWatcher()
+  const processes = insideOnly(processesOf(parts, exits), outside, system)
   const members = nodes.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
   const agentOf = ({ name }: { readonly name: string }): Agent =>
     hosts.find(({ engine }) => engine === findNode(nodes, name).engine)!.agent
@@ -111,6 +109,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
       synced ??= syncAllVolumes(parts)
       await synced
     },
+    ...outputOf(nodes, exits),
     saveLogs: (folder) => saveLogs([...parts.nodes, ...parts.helpers], folder, begun),
     ...(canReset
       ? {
@@ -134,6 +133,22 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   }
   return running
 }
+
+const processesOf = ({ hosts, nodes }: Parts, exits: ExitWatcher): Processes =>
+  joinProcesses(
+    onHosts(hosts, nodes, (engine, agent, there) => nodeProcesses(engine, agent, there, exits)),
+  )
+
+const outputOf = (
+  nodes: readonly DockerNode[],
+  exits: ExitWatcher,
+): Pick<RunningCluster, 'watchNodes' | 'readOutput'> => ({
+  watchNodes: (observe) => exits.begin(nodes, observe),
+  readOutput: (name) => {
+    const node = findNode(nodes, name)
+    return readOutput(node, exits.findLastStart(node))
+  },
+})
 
 const readArgv = async (node: DockerNode): Promise<readonly string[]> => {
   const { Path, Args } = await inspectNode(node)

@@ -1,11 +1,13 @@
 /** One node of a user's program: a process group that reads messages on standard input and prints messages on standard output. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { execa } from 'execa'
+import type { Exit, Observation } from '../../../checkers/shared/fault-events.ts'
 import { type Clock, milliseconds, sleep } from '../../clock.ts'
 import type { Ending, ProcessState } from '../../plugin/capabilities/processes.ts'
 import type { Message } from '../../plugin/program.ts'
+import { quoteLoggedError } from '../logged-error.ts'
 import { ErrorOutput, quote } from './output.ts'
 import { decodeMessage, encodeMessage } from './wire.ts'
 
@@ -15,8 +17,8 @@ export interface ProgramNodeContext {
   /** @returns what was expected instead, if the message cannot be sent */
   send(message: Message, from: ProgramNode): string | undefined
   printed(node: string, text: string): void
-  /** The program has broken the protocol, or has ended by itself. */
-  failed(message: string): void
+  /** The program has broken the protocol, or has ended by itself. @param message the same, with its last output */
+  failed(observation: Observation, message: string): void
   /** A process has started or ended. */
   changed(): void
 }
@@ -27,6 +29,13 @@ const MOST_UNREAD = 2 ** 25
 /** How long the last output of a process may take to arrive after its end. */
 const DRAIN_MS = 500
 export const HAS_SIGNALS = process.platform !== 'win32'
+
+/** How many processes the kernel has killed for lack of memory since it started; 0 if it does not say. */
+const countMemoryKills = (): number => {
+  const counters = existsSync(VM_STATISTICS) ? readFileSync(VM_STATISTICS, 'utf8') : ''
+  return Number(/^oom_kill (\d+)/m.exec(counters)?.[1] ?? 0)
+}
+const VM_STATISTICS = '/proc/vmstat'
 
 export class ProgramNode {
   readonly errors = new ErrorOutput()
@@ -39,6 +48,7 @@ export class ProgramNode {
   private unfinished = ''
   private lastLine = ''
   private received = 0
+  private startedAt = 0
 
   /** @param folder where the program may keep data across restarts */
   constructor(
@@ -59,6 +69,8 @@ export class ProgramNode {
       detached: HAS_SIGNALS,
       env: { ...process.env, SCHISM_DATA: this.folder },
     })
+    const memoryKills = countMemoryKills()
+    this.startedAt = clock.now()
     this.child = child
     this.isEnding = false
     this.unfinished = ''
@@ -78,7 +90,8 @@ export class ProgramNode {
       child.on('close', (code, signal) => {
         this.child = undefined
         this.isReady = false
-        this.fail(`ended with ${signal ?? `exit code ${code}`}`)
+        const isOutOfMemory = signal === 'SIGKILL' && countMemoryKills() > memoryKills
+        this.reportExit(code, signal, isOutOfMemory)
         changed()
         resolve()
       })
@@ -145,11 +158,30 @@ export class ProgramNode {
     return [`${this.name} ${what}`, ...output.filter((text) => text !== '')].join('; ')
   }
 
-  /** Reports a mistake of the program, and ends it. */
-  fail(what: string): void {
+  /** What the current process has printed to standard error. */
+  get output(): readonly string[] {
+    return this.errors.linesSince(this.startedAt)
+  }
+
+  /** Reports that the program has broken the protocol, and ends it. */
+  fail(message: string): void {
     if (this.isEnding) return
-    this.context.failed(this.describe(what))
+    const observation = { kind: 'protocol-error', node: this.name, message } as const
+    this.context.failed(observation, this.describe(message))
     void this.end()
+  }
+
+  private reportExit(code: number | null, signal: string | null, isOutOfMemory: boolean): void {
+    if (this.isEnding) return
+    const exit: Exit = {
+      kind: 'exit',
+      node: this.name,
+      ...(signal === null ? { exitCode: code! } : { signal }),
+      ...(isOutOfMemory ? { killedBy: 'lack-of-memory' } : {}),
+      ...quoteLoggedError(this.output),
+      isNeverIntended: true,
+    }
+    this.context.failed(exit, this.describe(`ended with ${signal ?? `exit code ${code}`}`))
   }
 
   private signal(signal: NodeJS.Signals): void {

@@ -1,4 +1,5 @@
 /** What a node has printed to standard error: all of it, or the beginning and the end if that is too much. */
+import { SEARCHED_LINES } from '../logged-error.ts'
 
 /** Of each end, in characters. */
 const KEPT = 4e6
@@ -7,6 +8,8 @@ const QUOTED = 200
 
 export const quote = (text: string): string =>
   `'${text.length > QUOTED ? `${text.slice(0, QUOTED)}…` : text}'`
+
+const formatTime = (ns: number): string => (ns / 1e9).toFixed(6)
 
 export class ErrorOutput {
   /** How many characters were printed and are not kept. */
@@ -23,7 +26,7 @@ export class ErrorOutput {
     })
     this.unfinished = lines.pop()!
     this.last = [...this.last, ...lines.filter((line) => line.trim() !== '')].slice(-3)
-    const time = (atNs / 1e9).toFixed(6)
+    const time = formatTime(atNs)
     const { parts } = this
     parts.push(parts.pop() + lines.map((line) => `${time} ${line}\n`).join(''))
     if (parts.at(-1)!.length > KEPT) parts.push('')
@@ -37,6 +40,13 @@ export class ErrorOutput {
       .filter((line) => line !== '')
       .map((line) => quote(line.trim()))
       .join(', ')
+  }
+
+  /** The last lines without their times, from the process that started at this time on. */
+  linesSince(atNs: number): readonly string[] {
+    const lines = this.parts.join('').split('\n').slice(-SEARCHED_LINES, -1)
+    const recent = lines.filter((line) => Number.parseFloat(line) >= Number(formatTime(atNs)))
+    return [...recent.map((line) => line.slice(line.indexOf(' ') + 1)), this.unfinished]
   }
 
   /** Each line begins with its time in seconds. */

@@ -7,14 +7,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
 import { type Clock, milliseconds, realClock, sleep, wallTime } from '../../clock.ts'
-import { BrokenClient, EnvironmentError, messageOf } from '../../errors.ts'
+import { EnvironmentError, NotReady } from '../../errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { PrintedLine } from '../../plugin/capabilities/logs.ts'
 import type { Conversation } from '../../plugin/capabilities/messages.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Body } from '../../plugin/program.ts'
 import { random } from '../../random.ts'
-import type { ClusterRequest, Environment, RunningCluster } from '../cluster.ts'
+import type { ClusterRequest, Environment, NodeWatch, RunningCluster } from '../cluster.ts'
 import { simLinks, simTraffic } from '../sim/capabilities.ts'
 import { HAS_SIGNALS, ProgramNode, type ProgramNodeContext } from './node.ts'
 import type { ProgramOptions } from './options.ts'
@@ -63,8 +63,12 @@ class ProcessCluster {
   private readonly conversations = new Set<Conversation>()
   /** The last start of each node. */
   private readonly starts = new Map<string, Promise<void>>()
-  /** The first mistake of a program; it ends the run. */
-  private failure: BrokenClient | undefined
+  /** The first mistake of a program before the cluster was ready: the run never begins. */
+  private failure: EnvironmentError | undefined
+  /** Gets the mistakes after that. */
+  private observe: ((observation: Observation) => void) | undefined
+  /** Why a restarted node does not serve, by its name. */
+  private readonly unready = new Map<string, string>()
 
   constructor(
     private readonly program: ProgramRun,
@@ -78,8 +82,10 @@ class ProcessCluster {
       printed: (node, text) => {
         for (const hear of this.listeners) hear({ node, text })
       },
-      failed: (message) => {
-        this.failure ??= new BrokenClient(message)
+      failed: (observation, message) => {
+        if (this.observe === undefined) this.failure ??= new EnvironmentError(message)
+        else this.observe(observation)
+        // The run ends, so nobody needs to wait for answers.
         for (const conversation of this.conversations) void conversation.close()
       },
       changed: () =>
@@ -126,10 +132,9 @@ class ProcessCluster {
       sleep: (ms, signal) => sleep(clock, milliseconds(ms), signal),
       exec: refuse,
       primaries: async () => [],
-      awaitReady: async () => {
-        await Promise.all(this.starts.values())
-        if (this.failure !== undefined) throw this.failure
-      },
+      awaitReady: (deadlineMs, signal) => this.awaitReady(deadlineMs, signal),
+      watchNodes: (observe) => this.watchNodes(observe),
+      readOutput: async (name) => this.nodes.get(name)!.output,
       countMessages: () => router.countMessages(),
       finish: (observe) => this.finish(observe),
       saveLogs: async (folder) => {
@@ -142,6 +147,22 @@ class ProcessCluster {
         await Promise.all(this.all.map((node) => node.end()))
         this.watchdog?.stdin.end()
         await rm(this.folder, { recursive: true, force: true })
+      },
+    }
+  }
+
+  private async awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void> {
+    await Promise.all(this.starts.values())
+    if (this.failure !== undefined) throw this.failure
+    if (this.unready.size > 0) await sleep(this.clock, milliseconds(deadlineMs), signal)
+    if (this.unready.size > 0) throw new NotReady([...this.unready.values()].join('; '))
+  }
+
+  private watchNodes(observe: (observation: Observation) => void): NodeWatch {
+    this.observe = observe
+    return {
+      stop: () => {
+        this.observe = () => {}
       },
     }
   }
@@ -184,22 +205,22 @@ class ProcessCluster {
     const conversation = await this.router.directClients.open(name)
     this.conversations.add(conversation)
     const init = { type: 'init', node_id: name, node_ids: [...this.nodes.keys()] }
-    try {
-      for (const body of [init, ...this.program.setUp]) {
-        const { type } = await conversation
-          .request(body, AbortSignal.any([signal]), withinMs)
-          .catch(() => {
-            throw new Error(
-              `did not answer ${body.type} within ${withinMs / 1000} s (flush standard output after each line)`,
-            )
-          })
-        if (type !== `${body.type}_ok`)
-          throw new Error(`answered ${body.type} with ${type}: expected ${body.type}_ok`)
-      }
-      node.isReady = true
-    } catch (error) {
-      if (node.pid === pid && !signal.aborted) node.fail(messageOf(error))
+    this.unready.delete(name)
+    for (const body of [init, ...this.program.setUp]) {
+      const answer = await conversation
+        .request(body, AbortSignal.any([signal]), withinMs)
+        .catch(() => undefined)
+      if (node.pid !== pid || signal.aborted) return
+      if (answer?.type === `${body.type}_ok`) continue
+      const late = `did not answer ${body.type} within ${withinMs / 1000} s`
+      if (answer !== undefined)
+        node.fail(`answered ${body.type} with ${answer.type}: expected ${body.type}_ok`)
+      // After a restart, a silent node is one that does not recover.
+      else if (this.observe !== undefined) this.unready.set(name, `${name} ${late}`)
+      else node.fail(`${late} (flush standard output after each line)`)
+      return
     }
+    node.isReady = true
   }
 
   private async open(node: string): Promise<Conversation> {
@@ -207,10 +228,7 @@ class ProcessCluster {
     this.conversations.add(conversation)
     return {
       request: async (...request) => {
-        if (this.failure !== undefined) throw this.failure
-        const answer = await conversation.request(...request).catch((error: unknown) => {
-          throw this.failure ?? error
-        })
+        const answer = await conversation.request(...request)
         this.router.noteAnswer(node)
         return answer
       },
@@ -223,7 +241,6 @@ class ProcessCluster {
 
   private async finish(observe: (observation: Observation) => void): Promise<void> {
     const mistakes = this.router.close()
-    if (this.failure !== undefined) throw this.failure
     const endings = await Promise.all(this.all.map((node) => node.end(GRACE_MS)))
     const deaf = this.all.find((_, nth) => endings[nth]!.by === 'killed')
     const loud = this.all.find(({ errors }) => errors.omitted > 1e7)

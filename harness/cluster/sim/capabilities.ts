@@ -21,6 +21,7 @@ const pick = (nodes: Nodes, names: readonly string[]): readonly SimNode[] =>
 export const simLinks = (network: SimNetwork, nodes: ReadonlyMap<string, unknown>): Network => ({
   setGrudge: async (grudge) => network.setGrudge(grudge),
   clear: async () => network.setGrudge({}),
+  countDropped: async () => network.dropped,
   probe: async () => {
     const ends = [...nodes.keys(), CLIENTS]
     return ends.flatMap((to) =>

@@ -68,6 +68,8 @@ export class SimNetwork {
   private readonly doubled = new WeakSet<Message>()
   /** Messages that came with a wrong checksum, by receiver. */
   readonly refused: Map<string, number>
+  /** How many messages the current partition has dropped. */
+  dropped = 0
 
   constructor(private readonly options: NetworkOptions) {
     this.nodes = new Set(options.nodes)
@@ -75,6 +77,7 @@ export class SimNetwork {
   }
 
   setGrudge(grudge: Grudge): void {
+    this.dropped = 0
     this.grudge = new Map(Object.entries(grudge).map(([to, senders]) => [to, new Set(senders)]))
   }
 
@@ -211,8 +214,10 @@ export class SimNetwork {
   }
 
   private arrive(message: Message, sentAt: number): void {
-    if (this.isCut(message.src, message.dest)) this.options.log?.addLost(message, 'partition')
-    else this.options.deliver(message, sentAt)
+    if (this.isCut(message.src, message.dest)) {
+      this.dropped++
+      this.options.log?.addLost(message, 'partition')
+    } else this.options.deliver(message, sentAt)
   }
 
   /** Returns the shaping of a kind on a message's link, if there is one, and counts the message. */

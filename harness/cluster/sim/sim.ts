@@ -4,9 +4,10 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Observation } from '../../../checkers/shared/fault-events.ts'
 import type { Schedule } from '../../../results/schedule.ts'
 import { milliseconds, seconds, sleep } from '../../clock.ts'
-import { EnvironmentError, messageOf } from '../../errors.ts'
+import { EnvironmentError, messageOf, NotReady } from '../../errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { PrintedLine } from '../../plugin/capabilities/logs.ts'
 import type { Messages } from '../../plugin/capabilities/messages.ts'
@@ -16,7 +17,7 @@ import type { ClusterNode, Peer } from '../../plugin/members.ts'
 import type { Message, StartProgram } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
 import { random } from '../../random.ts'
-import type { ClusterRequest, Environment, RunningCluster } from '../cluster.ts'
+import type { ClusterRequest, Environment, NodeWatch, RunningCluster } from '../cluster.ts'
 import { clusterMembership, insideOnly } from '../membership.ts'
 import { MessageLog } from '../message-log.ts'
 import { simClocks, simLinks, simProcesses, simTraffic } from './capabilities.ts'
@@ -129,6 +130,7 @@ const simCluster = (request: SimRequest): RunningCluster => {
     },
     primaries: async () => (await system.primaries?.(running, new AbortController().signal)) ?? [],
     awaitReady: (deadlineMs, signal) => parts.awaitReady(running, request, deadlineMs, signal),
+    watchNodes: (observe) => parts.watchNodes(observe),
     saveLogs: async (folder) => {
       await log?.save(folder)
       for (const [name, lines] of parts.lines)
@@ -180,6 +182,7 @@ class Simulation {
   heard: (message: Message) => void = () => {}
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private bug: string | undefined
+  private observe: ((observation: Observation) => void) | undefined
 
   constructor(
     peers: readonly Peer[],
@@ -205,10 +208,7 @@ class Simulation {
       log,
       send,
       printed: (node: string, text: string) => this.printed(node, text),
-      failed: (node: string, error: unknown) => {
-        this.bug ??= `${node}: ${error instanceof Error ? error.stack : messageOf(error)}`
-        this.printed(node, this.bug)
-      },
+      failed: (node: string, error: unknown) => this.failed(node, error),
     }
     this.nodes = new Map(
       peers.map((peer) => [peer.name, new SimNode(peer.name, programOf(peer), context)]),
@@ -223,15 +223,34 @@ class Simulation {
   ): Promise<void> {
     const deadline = this.scheduler.now() + milliseconds(deadlineMs)
     for (;;) {
-      if (this.bug !== undefined) throw new EnvironmentError(`a program failed: ${this.bug}`)
+      if (this.bug !== undefined) throw new NotReady(`a program failed: ${this.bug}`)
       const reason = await system.ready(cluster, signal).then(
         () => undefined,
         (error: unknown) => messageOf(error),
       )
       if (reason === undefined) return
-      if (this.scheduler.now() > deadline) throw new EnvironmentError(`not ready: ${reason}`)
+      if (this.scheduler.now() > deadline) throw new NotReady(`not ready: ${reason}`)
       await sleep(this.scheduler, milliseconds(ASK_MS), signal)
     }
+  }
+
+  watchNodes(observe: (observation: Observation) => void): NodeWatch {
+    this.observe = observe
+    return {
+      stop: () => {
+        this.observe = undefined
+      },
+    }
+  }
+
+  private failed(node: string, error: unknown): void {
+    const trace = `${node}: ${error instanceof Error ? error.stack : messageOf(error)}`
+    this.bug ??= trace
+    this.printed(node, trace)
+    // Without the stack, whose paths would make the history depend on the machine.
+    const logLine = error instanceof Error ? `${error.name}: ${messageOf(error)}` : messageOf(error)
+    this.observe?.({ kind: 'exit', node, logLine, isNeverIntended: true })
+    this.scheduler.stir()
   }
 
   private deliver(message: Message, sentAt: number): void {

@@ -9,6 +9,7 @@ import {
   DefiniteError,
   type ListAppendCall,
   type LockCall,
+  MalformedAnswer,
   type OpenTarget,
   type Protocol,
   type QueueCall,
@@ -112,49 +113,54 @@ const completed = (call: Call, answer: Message, read: Read, program: Program): u
     case 'fail':
       if (call.f === 'cas' && 'saw' in answer) {
         const { saw } = answer
-        if (isWholeOrNull(saw)) throw new Refused([...(call.value as readonly number[]), saw])
+        if (!hasUnconvertedNumber(saw))
+          throw new Refused([...(call.value as readonly number[]), saw])
         throw program.break(`saw ${quoted(JSON.stringify(saw))}: expected a whole number or null`)
       }
       // The lock is taken: that is an answer, and the program goes on.
       if (call.f === 'acquire' && error === undefined) throw new Refused(call.value)
       throw new DefiniteError(said)
+    case 'malformed':
+      throw new MalformedAnswer(value, typeof error === 'string' ? error : 'a valid answer')
     case 'info':
       throw new Error(said)
     default:
       throw program.break(
-        `answered ${quoted(JSON.stringify(answer))}: expected type ok, fail or info`,
+        `answered ${quoted(JSON.stringify(answer))}: expected type ok, fail, info or malformed`,
       )
   }
 }
 
-const isWholeOrNull = (value: unknown): value is number | null =>
-  value === null || Number.isSafeInteger(value)
+/** A number as text means that the program forgot to convert it, which is not the system's mistake. */
+const hasUnconvertedNumber = (value: unknown): boolean =>
+  Array.isArray(value)
+    ? value.some(hasUnconvertedNumber)
+    : typeof value === 'string' && /^-?\d+$/.test(value)
 
-/** A write returns the written value, whatever the answer contains. */
-const readRegister: Read = ({ f, value: asked }, value) =>
-  f !== 'read' ? asked : isWholeOrNull(value) ? value : undefined
+/** What the system returned, as the program passes it on. The run checks its form, as for every client. */
+const passOn = (value: unknown): unknown => (hasUnconvertedNumber(value) ? undefined : value)
 
-const readSet: Read = ({ f, value: asked }, value) =>
-  f !== 'read' ? asked : isList(value) ? value : undefined
+/** Only this operation returns something; all others return their own value, whatever the answer contains. */
+const readFrom =
+  (reading: string): Read =>
+  ({ f, value: asked }, value) =>
+    f === reading ? passOn(value) : asked
 
-const isList = (value: unknown): boolean =>
-  Array.isArray(value) && value.every((one) => Number.isSafeInteger(one))
+/** Go writes an empty list as null, which is the program's mistake, too. */
+const readSet: Read = (call, value) => readFrom('read')(call, value ?? undefined)
 
 /** The answer repeats the operations of the transaction, and each read has what it returned. */
-const readTransaction =
-  (fits: (read: unknown) => boolean): Read =>
-  (call, value) => {
-    const asked = call.value as readonly (readonly unknown[])[]
-    if (!Array.isArray(value) || value.length !== asked.length) return undefined
-    const isRight = asked.every(
-      ([f, key], nth) =>
-        value[nth]?.[0] === f && value[nth][1] === key && (f !== 'r' || fits(value[nth][2])),
-    )
-    return isRight ? asked.map((step, nth) => (step[0] === 'r' ? value[nth] : step)) : undefined
-  }
-
-const readQueue: Read = ({ f, value: asked }, value) =>
-  f !== 'dequeue' ? asked : isWholeOrNull(value) ? value : undefined
+const readTransaction: Read = (call, value) => {
+  const asked = call.value as readonly (readonly unknown[])[]
+  if (!Array.isArray(value) || value.length !== asked.length) return undefined
+  const isRight = asked.every(
+    ([f, key], nth) =>
+      value[nth]?.[0] === f &&
+      value[nth][1] === key &&
+      (f !== 'r' || passOn(value[nth][2]) !== undefined),
+  )
+  return isRight ? asked.map((step, nth) => (step[0] === 'r' ? value[nth] : step)) : undefined
+}
 
 /** `acquire` may answer with a fencing token. */
 const readLock: Read = ({ f, value: asked }, token = null) => {
@@ -193,18 +199,12 @@ export default {
   summary: 'a client program of your own, in any language, that speaks JSON lines',
   argument: { name: 'COMMAND', required: true },
   clients: {
-    register: opened('register', readRegister) as OpenTarget<RegisterCall>,
-    'read-write': opened('read-write', readRegister) as OpenTarget<ReadWriteCall>,
+    register: opened('register', readFrom('read')) as OpenTarget<RegisterCall>,
+    'read-write': opened('read-write', readFrom('read')) as OpenTarget<ReadWriteCall>,
     set: opened('set', readSet) as OpenTarget<SetCall>,
-    'list-append': opened(
-      'list-append',
-      readTransaction((list) => list === null || isList(list)),
-    ) as OpenTarget<ListAppendCall>,
-    'rw-register': opened(
-      'rw-register',
-      readTransaction(isWholeOrNull),
-    ) as OpenTarget<RwRegisterCall>,
-    queue: opened('queue', readQueue) as OpenTarget<QueueCall>,
+    'list-append': opened('list-append', readTransaction) as OpenTarget<ListAppendCall>,
+    'rw-register': opened('rw-register', readTransaction) as OpenTarget<RwRegisterCall>,
+    queue: opened('queue', readFrom('dequeue')) as OpenTarget<QueueCall>,
     lock: opened('lock', readLock) as OpenTarget<LockCall>,
   },
   openOther: (type) => opened(type, (call, value = call.value) => value),

@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest'
 import {
   BrokenClient,
   DefiniteError,
+  MalformedAnswer,
   type Refused,
   type RegisterCall,
   type Target,
@@ -72,8 +73,9 @@ describe('a client program', () => {
         ['r', 2, [4]],
       ],
     ],
-    ['rw-register', 'txn', [['r', 1, null]], [['r', 1, 3]], [['r', 1, [3]]]],
-    ['queue', 'dequeue', null, 7, 'seven'],
+    ['rw-register', 'txn', [['r', 1, null]], [['r', 1, 3]], [['r', 1, '3']]],
+    ['queue', 'dequeue', null, 7, '7'],
+    ['set', 'read', null, [7], null],
     ['lock', 'acquire', { ttlMs: 5 }, 7, 'seven'],
   ] as const)(
     'answers %s, and is broken if the answer does not fit',
@@ -88,6 +90,15 @@ describe('a client program', () => {
       await expect(invoke(wrong)).rejects.toThrow(BrokenClient)
     },
   )
+
+  test('passes on what the system returned, and can report a malformed answer itself', async () => {
+    const read = async (answer: object) => {
+      const client = await stdio.clients.register(targetOf(answering(says({ id: 1, ...answer }))))
+      return client.invoke({ f: 'read', value: null }, never).finally(() => client.close())
+    }
+    expect(await read({ type: 'ok', value: 'rubbish' })).toBe('rubbish')
+    await expect(read({ type: 'malformed', value: 'x' })).rejects.toThrow(MalformedAnswer)
+  })
 
   test.each([true, false])('says whether its node leads: %s', async (value) => {
     expect(await stdio.isPrimary(targetOf(answering(says({ id: 1, type: 'ok', value }))))).toBe(
@@ -140,7 +151,11 @@ describe('a client program', () => {
   test.each([
     ['prints garbage', 'echo Traceback: boom', /printed "Traceback: boom": expected one JSON/],
     ['answers another request', says({ id: 99, type: 'ok' }), /expected id 1/],
-    ['knows no outcome', says({ id: 1, type: 'done' }), /expected type ok, fail or info/],
+    [
+      'knows no outcome',
+      says({ id: 1, type: 'done' }),
+      /expected type ok, fail, info or malformed/,
+    ],
     ['reads no number', says({ id: 1, type: 'ok', value: '7' }), /answered read with/],
     [
       'ends, with its last words',

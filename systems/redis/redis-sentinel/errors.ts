@@ -3,7 +3,7 @@
  * were never sent. "Connection is closed." is not among them, because it also ends commands that were sent.
  */
 import { ReplyError } from 'ioredis'
-import { DefiniteError } from '../../../harness/index.ts'
+import { DefiniteError, MalformedAnswer } from '../../../harness/index.ts'
 
 /** The first words of refusals (server.c, processCommand). */
 const refusals: ReadonlySet<string> = new Set([
@@ -36,6 +36,7 @@ const neverWritten = "Stream isn't writeable and enableOfflineQueue options is f
 /** A DefiniteError when the command certainly was not executed, else the error itself (`info`). */
 export const classifyError = (error: unknown): unknown => {
   if (!(error instanceof Error)) return error
+  if (error.name === 'ParserError') return new MalformedAnswer(error.message, "Redis's protocol")
   const refused = error instanceof ReplyError && refusals.has(error.message.split(' ', 1)[0]!)
   return refused || error.message === neverWritten ? new DefiniteError(error.message) : error
 }

@@ -46,6 +46,8 @@ export const spec = (node: Peer, peers: readonly Peer[], options: GaleraOptions)
   ],
   files: { [START]: start, [TABLES]: `${firstStatements}${joinersTable};\n` },
   dataFolder: DATA_FOLDER,
+  // A node ends if it cannot join the others, and systemd starts it again.
+  isSupervised: true,
 })
 
 const start = String.raw`set -e

@@ -45,6 +45,8 @@ export const spec = (node: Peer, peers: readonly Peer[], options: PatroniOptions
     [TABLES]: tables.map((table) => `${table};\n`).join(''),
   },
   dataFolder: DATA_FOLDER,
+  // Patroni is made to run under a supervisor.
+  isSupervised: true,
 })
 
 /**

@@ -95,13 +95,17 @@ export const ProofDetails = ({ proof, view }: ProofProps) => (
         )}
       </div>
     ))}
-    <h4>Operations</h4>
-    <OperationsTable
-      operations={proof.operations}
-      digits={proof.digits}
-      view={view}
-      extra={{ name: 'look inside', texts: proof.stopCommands }}
-    />
+    {proof.operations.length === 0 ? null : (
+      <>
+        <h4>Operations</h4>
+        <OperationsTable
+          operations={proof.operations}
+          digits={proof.digits}
+          view={view}
+          extra={{ name: 'look inside', texts: proof.stopCommands }}
+        />
+      </>
+    )}
     {proof.more === '' ? null : <p class="quiet">{proof.more}</p>}
     <Elements elements={proof.elements} />
   </>

@@ -1,0 +1,91 @@
+import { describe, expect, test } from 'vitest'
+import { type Anomaly, type UnknownCode, unlimited } from '../checker.ts'
+import { type Events, episode, historyOf, phase, read } from '../testing/run-histories.ts'
+import { completion } from './completion.ts'
+import { faultsTookEffect } from './faults.ts'
+import { forScript } from './script.ts'
+import { withinTolerance } from './tolerance.ts'
+
+describe('the completion of a run', () => {
+  const main = [phase(0, 'main'), read(1, { key: 1 }), read(2, { key: 2 }), phase(5, 'final')]
+  const judge = (...parts: readonly Events[]) => completion(historyOf(...main, ...parts), unlimited)
+  const error = 'refused'
+
+  test('is unknown without its last event', () => {
+    expect(judge(read(6))).toMatchObject({ valid: 'unknown', code: 'incomplete-run' })
+  })
+
+  test('is unknown if no final read was answered', () => {
+    expect(judge(read(6, { error }), phase(9, 'end'))).toMatchObject({ code: 'no-final-reads' })
+  })
+
+  test('has no note if the final reads covered everything', () => {
+    const verdict = judge(read(6, { key: 1 }), read(7, { key: 2 }), phase(9, 'end'))
+    expect(verdict).toEqual({ valid: true, notes: [], stats: { keys: 2, keysRead: 2 } })
+  })
+
+  test('says which keys and nodes the final reads missed', () => {
+    const reads = [read(6, { key: 1 }), read(7, { key: 2, node: 'n2', error })]
+    expect(judge(...reads, phase(9, 'end')).notes).toEqual([
+      'the final reads covered only 1 of 2 keys',
+      'no final read was answered at n2',
+    ])
+  })
+})
+
+describe('planned faults', () => {
+  const good = episode(1, 2)
+  const unheld = episode(3, 4, { episode: 1, evidence: { held: false, summary: 'no leader' } })
+  const empty = episode(3, 4, {
+    episode: 1,
+    evidence: { held: true, summary: 'no link', changesNothing: true },
+  })
+
+  test.each([
+    ['none is planned', 0, [], true, true],
+    ['all took effect', 1, [good], true, true],
+    ['one of two never began', 2, [good], 'unknown', true],
+    ['one of two had no effect', 2, [good, unheld], 'unknown', true],
+    ['one of two changed nothing', 2, [good, empty], 'unknown', true],
+    ['the only one changed nothing', 1, [empty], 'unknown', 'unknown'],
+  ])('%s', (_, planned, parts, strict, lenient) => {
+    const judge = (isLenient: boolean) =>
+      faultsTookEffect({ planned, isLenient })(historyOf(...parts), unlimited).valid
+    expect([judge(false), judge(true)]).toEqual([strict, lenient])
+  })
+})
+
+describe('an anomaly and a fault that harms data', () => {
+  const forced = { planned: { force: true } }
+  /** The reads at 1 s and at 9 s have the indexes 0 and 6. */
+  const judge = (ops: readonly number[], fault: Events) => {
+    const anomaly: Anomaly = { type: 'lost', summary: 'it is gone', ops }
+    const check = withinTolerance(() => ({ valid: false, anomalies: [anomaly] }))
+    return check(historyOf(read(1), fault, read(9)), unlimited)
+  }
+
+  test('is unknown after a forced loss of data', () => {
+    expect(judge([0, 6], episode(4, 5, { harm: 'deletes-data', ...forced }))).toMatchObject({
+      valid: 'unknown',
+      code: 'faults-beyond-tolerance',
+    })
+  })
+
+  test.each([
+    ['before a forced loss', [0], episode(4, 5, { harm: 'deletes-data', ...forced })],
+    ['after a loss that the system must survive', [0, 6], episode(4, 5, { harm: 'deletes-data' })],
+    ['after forced damage', [0, 6], episode(4, 5, { harm: 'damages-data', ...forced })],
+  ])('is a violation %s', (_, ops, fault) => {
+    expect(judge(ops, fault).valid).toBe(false)
+  })
+})
+
+test.each<[UnknownCode, string | undefined, unknown]>([
+  ['too-few-operations', 'refused', true],
+  ['vacuous', undefined, true],
+  ['vacuous', 'refused', 'unknown'],
+  ['no-final-reads', undefined, 'unknown'],
+])('a script with the code %s and a read with the error %s is valid: %s', (code, error, valid) => {
+  const check = forScript(() => ({ valid: 'unknown', reason: 'why', code }), ['read'])
+  expect(check(historyOf(read(1, error ? { error } : {})), unlimited).valid).toBe(valid)
+})

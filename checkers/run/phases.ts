@@ -1,0 +1,9 @@
+/** The phases of a run, as its history records them. */
+import type { History } from '../history/history.ts'
+import { findObservations, type ObservationOf } from '../shared/fault-events.ts'
+
+/** When a phase began, ns; undefined if the run did not reach it. */
+export const findPhase = (
+  history: History,
+  phase: ObservationOf<'phase'>['phase'],
+): number | undefined => findObservations(history, 'phase').find((one) => one.phase === phase)?.time

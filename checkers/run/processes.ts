@@ -1,0 +1,121 @@
+/**
+ * `crash`: the process of a node ended by itself, and no fault explains that.
+ *
+ * A correct server may stop on purpose. These exits are notes:
+ * - The process met a fault after which servers stop by design, such as a disk error (`Harm`).
+ * - The process started during a fault and gave up before it served, for example because it reached no peer.
+ * - The process refused, without a panic, to start on data that a power failure or a disk error may have torn.
+ * - The node expects a supervisor to restart it, and it stopped in an orderly way.
+ *
+ * The run restarts such a node after the last heal. If the new process ends too, no fault explains it any more, unless
+ * the node's data was damaged or deleted. The verdict is unknown if something outside the test killed a process.
+ */
+import { isAnswer } from '../availability.ts'
+import type { Anomaly, Checker, Verdict } from '../checker.ts'
+import { type History, INVOKE, NEMESIS } from '../history/history.ts'
+import {
+  type Episode,
+  findObservations,
+  nameEpisode,
+  type ObservationOf,
+  readEpisodes,
+} from '../shared/fault-events.ts'
+import { formatTime, pluralize } from '../shared/format.ts'
+import { findTearing, harmsData } from './tolerance.ts'
+
+type Exit = ObservationOf<'exit'>
+
+/** How long after the heal a process may still stop because of a fault that it has met; ns. */
+const AFTERMATH_NS = 30e9
+
+/** The signals with which a defect ends a program. */
+const FATAL_SIGNALS: readonly unknown[] = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE']
+
+export const processes: Checker = (history) => {
+  const exits = findObservations(history, 'exit')
+  if (exits.length === 0) return { valid: true }
+  const episodes = readEpisodes(history)
+  const explained = exits.map((exit) => ({ exit, excuse: findExcuse(exit, episodes, history) }))
+  const notes = explained.flatMap(({ exit, excuse }) =>
+    excuse === undefined ? [] : [`${describeExit(exit)}. This is no crash: ${excuse}`],
+  )
+  const unexplained = explained.flatMap(({ exit, excuse }) => (excuse === undefined ? [exit] : []))
+  return { ...judgeExits(unexplained), stats: { exits: exits.length }, notes }
+}
+
+const judgeExits = (exits: readonly Exit[]): Verdict => {
+  const crashes = exits.filter(({ killedBy }) => killedBy === undefined)
+  if (crashes.length > 0) return { valid: false, anomalies: [describeCrashes(crashes)] }
+  const [killed] = exits
+  if (killed === undefined) return { valid: true }
+  const what = `${killed.node} was killed at ${formatTime(killed.time)}`
+  return killed.killedBy === 'lack-of-memory'
+    ? { valid: 'unknown', code: 'starved-host', reason: `${what}: the host ran out of memory` }
+    : { valid: 'unknown', code: 'killed-from-outside', reason: `${what}, and not by a fault` }
+}
+
+/** Later crashes often follow from the first one, so only that one is described. */
+const describeCrashes = (crashes: readonly Exit[]): Anomaly => {
+  const first = crashes[0]!
+  const others = crashes.length - 1
+  const more = others === 0 ? '' : ` (and ${pluralize(others, 'later exit')})`
+  const { node, time } = first
+  return { type: 'crash', summary: describeExit(first) + more, ops: [], node, time }
+}
+
+const describeExit = ({ node, time, signal, exitCode, logLine }: Exit): string => {
+  const status = signal ?? (exitCode === undefined ? 'an exception' : `exit code ${exitCode}`)
+  const log = logLine === undefined ? '' : `; its log says: ${logLine}`
+  return `${node} ended with ${status} at ${formatTime(time)}${log}`
+}
+
+/** Why a correct system may exit like this; undefined if it must not. */
+const findExcuse = (
+  exit: Exit,
+  episodes: readonly Episode[],
+  history: History,
+): string | undefined => {
+  if (exit.isNeverIntended === true) return undefined
+  const harmful = episodes.findLast((episode) => mayHaveEnded(episode, exit))
+  if (harmful !== undefined) return `a server may stop after the fault ${nameEpisode(harmful)}`
+  if (exit.killedBy !== undefined) return undefined
+  const isOrderly = exit.hasFatalError !== true && !FATAL_SIGNALS.includes(exit.signal)
+  const tearing = findTearing(episodes, exit)
+  if (tearing !== undefined && isOrderly && hasFailedToStart(exit, tearing, history))
+    return `a server may refuse a file that the fault ${nameEpisode(tearing)} has torn`
+  const isSupervised = exit.isSupervised === true
+  const fault = episodes.findLast((episode) => hasMet(exit, episode))
+  if (isSupervised && isOrderly && (fault !== undefined || exit.exitCode === 0))
+    return 'the node expects a supervisor to restart it'
+  if (fault === undefined || !(isSupervised || isOrderly)) return undefined
+  return hasFailedToStart(exit, fault, history)
+    ? `the process started during the fault ${nameEpisode(fault)}, and gave up`
+    : undefined
+}
+
+const mayHaveEnded = (episode: Episode, exit: Exit): boolean => {
+  const { harm, targets, requestedAt } = episode
+  if (harm === undefined) return false
+  // An injection that failed halfway has recorded no targets.
+  const isHit = harm === 'may-end-any-node' || targets.length === 0 || targets.includes(exit.node)
+  return isHit && (harmsData(episode) ? requestedAt <= exit.time : hasMet(exit, episode))
+}
+
+const findStart = ({ time, upMs = Number.POSITIVE_INFINITY }: Exit): number => time - upMs * 1e6
+
+/** Whether the process ran while the fault was in place, and ended then or soon after. */
+const hasMet = (exit: Exit, { requestedAt, endedAt = Number.POSITIVE_INFINITY }: Episode) =>
+  findStart(exit) <= endedAt && requestedAt <= exit.time && exit.time <= endedAt + AFTERMATH_NS
+
+/** Whether the process started during the fault and answered no client. O(events) */
+const hasFailedToStart = (exit: Exit, { requestedAt }: Episode, history: History): boolean => {
+  const startedAt = findStart(exit)
+  if (startedAt < requestedAt) return false
+  const { type, process, time } = history.columns
+  for (let position = 0; position < history.length && time[position]! <= exit.time; position++) {
+    if (time[position]! < startedAt || type[position] !== INVOKE) continue
+    if (process[position] === NEMESIS || history.nodeName(position) !== exit.node) continue
+    if (isAnswer(history, position)) return false
+  }
+  return true
+}

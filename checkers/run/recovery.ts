@@ -1,0 +1,150 @@
+/**
+ * Whether the system serves at the end of a run, when all faults are healed. The evidence is the system's own readiness
+ * check, and the probe: clients go on with the workload after the final reads until one of their writes is answered.
+ *
+ * `no-progress`: the system answered earlier in the run, and for the whole recovery timeout either it answered no
+ * client, or its readiness check failed and some node answered no client.
+ *
+ * Weaker evidence gives unknown, and so does a failure on a starved host or after a fault that harmed data.
+ */
+import { isAnswer } from '../availability.ts'
+import type { Anomaly, Checker, Verdict } from '../checker.ts'
+import { type History, INVOKE, NEMESIS } from '../history/history.ts'
+import { ATTEMPTS } from '../progress.ts'
+import {
+  findObservations,
+  nameEpisode,
+  type ObservationOf,
+  readEpisodes,
+} from '../shared/fault-events.ts'
+import { formatTime, pluralize } from '../shared/format.ts'
+import { findPhase } from './phases.ts'
+import { beyondTolerance, findTearing, harmsData, isForced } from './tolerance.ts'
+
+type Probe = ObservationOf<'probe'>
+
+/** The host was starved if schism's own timers were late for this share of the time, or at this load. */
+const STARVED = { lateShare: 0.25, loadPerCore: 16 }
+
+export const recovery: Checker = (history) => {
+  const begunAt = findPhase(history, 'recovery')
+  if (begunAt === undefined)
+    return { valid: 'unknown', code: 'incomplete-run', reason: 'the run ended before the recovery' }
+  const [probe] = findObservations(history, 'probe')
+  const [unready] = findObservations(history, 'unrecovered')
+  if (unready !== undefined) return judgeUnready(history, unready, probe)
+  const last = findLastAnswer(history)
+  if (probe !== undefined) return judgeProbe(history, probe, last)
+  return last !== undefined && history.columns.time[last]! >= begunAt
+    ? { valid: true }
+    : notRecovered('nothing shows that the system answered after the last heal')
+}
+
+const notRecovered = (reason: string): Verdict => ({
+  valid: 'unknown',
+  code: 'not-recovered',
+  reason,
+})
+
+const judgeProbe = (history: History, probe: Probe, last: number | undefined): Verdict => {
+  const nodes = Object.entries(probe.nodes)
+  const attempts = nodes.reduce((sum, [, node]) => sum + node.attempts, 0)
+  // A workload that has only planned calls cannot probe, so the readiness check must do.
+  if (attempts === 0 && last !== undefined) return { valid: true }
+  const error = probe.error === undefined ? '' : ` (${probe.error})`
+  if (nodes.some(([, { answers }]) => answers > 0))
+    return probe.lacksWrite
+      ? notRecovered(`at the end of the run, the system answered reads but no write${error}`)
+      : { valid: true }
+  if (last === undefined)
+    return { valid: 'unknown', code: 'too-few-operations', reason: 'the system never answered' }
+  const failure = `the system answered no client for ${formatTime(probe.silentMs * 1e6)}${error}`
+  const isCertain = probe.silentMs >= probe.timeoutMs && attempts >= ATTEMPTS
+  return isCertain
+    ? judgeFailure(history, failure, Object.keys(probe.nodes))
+    : notRecovered(failure)
+}
+
+const judgeUnready = (
+  history: History,
+  { afterMs, reason }: ObservationOf<'unrecovered'>,
+  probe: Probe | undefined,
+): Verdict => {
+  const unready = `the system was not ready after ${formatTime(afterMs * 1e6)} (${reason})`
+  const silent = Object.entries(probe?.nodes ?? {}).flatMap(([name, { attempts, answers }]) =>
+    attempts >= ATTEMPTS && answers === 0 ? [name] : [],
+  )
+  const hasWaited = probe !== undefined && afterMs >= probe.timeoutMs
+  if (hasWaited && silent.length > 0 && findLastAnswer(history) !== undefined)
+    return judgeFailure(history, `${silent.join(', ')} answered no client`, silent, unready)
+  const lastExit = findObservations(history, 'exit').at(-1)
+  const tearing = lastExit && findTearing(readEpisodes(history), lastExit)
+  if (tearing !== undefined) return beyondTolerance(tearing, unready)
+  return findExcuse(history, unready) ?? notRecovered(`${unready}${quoteLog(history, silent)}`)
+}
+
+/** @param silent the nodes that did not answer */
+const judgeFailure = (
+  history: History,
+  failure: string,
+  silent: readonly string[],
+  detail?: string,
+): Verdict => {
+  const whole = `${failure}${quoteLog(history, silent)}${detail === undefined ? '' : `; ${detail}`}`
+  const excuse = findExcuse(history, whole)
+  if (excuse !== undefined) return excuse
+  const faults = readEpisodes(history).length
+  const when = faults === 0 ? 'without any fault' : `after ${pluralize(faults, 'healed fault')}`
+  const last = findLastAnswer(history, silent) ?? findLastAnswer(history)!
+  const anomaly: Anomaly = {
+    type: 'no-progress',
+    summary: `${when}, ${whole}`,
+    ops: [last, ...findFailures(history, last, silent)].map((at) => history.columns.index[at]!),
+    ...(silent.length === 1 ? { node: silent[0]! } : {}),
+  }
+  return { valid: false, anomalies: [anomaly] }
+}
+
+/** The verdict if a correct system may fail in this run; undefined if it must not. */
+const findExcuse = (history: History, failure: string): Verdict | undefined => {
+  const episodes = readEpisodes(history)
+  const harmful = episodes.find((episode) => harmsData(episode) || isForced(episode))
+  if (harmful !== undefined) return beyondTolerance(harmful, failure)
+  const open = episodes.find(({ healedAt }) => healedAt === undefined)
+  if (open !== undefined)
+    return notRecovered(`the fault ${nameEpisode(open)} was not healed, and ${failure}`)
+  const [host] = findObservations(history, 'host')
+  if (host === undefined) return undefined
+  const { lateShare, loadPerCore } = host
+  if (lateShare < STARVED.lateShare && loadPerCore < STARVED.loadPerCore) return undefined
+  const measured = `a load of ${loadPerCore} per core, timers late ${Math.round(100 * lateShare)} % of the time`
+  const reason = `the host was starved (${measured}), and ${failure}`
+  return { valid: 'unknown', code: 'starved-host', reason }
+}
+
+/** The exception in the log of one of these nodes, or else of any node. */
+const quoteLog = (history: History, nodes: readonly string[]): string => {
+  const errors = findObservations(history, 'logged-error')
+  const error = errors.find(({ node }) => nodes.includes(node)) ?? errors[0]
+  return error === undefined ? '' : `; the log of ${error.node} says: ${error.logLine}`
+}
+
+const isCallAt = (history: History, position: number, nodes?: readonly string[]): boolean =>
+  history.columns.type[position] === INVOKE &&
+  history.columns.process[position] !== NEMESIS &&
+  (nodes === undefined || nodes.includes(history.nodeName(position)!))
+
+/** The position of the last invocation that was answered. */
+const findLastAnswer = (history: History, nodes?: readonly string[]): number | undefined => {
+  for (let position = history.length - 1; position >= 0; position--)
+    if (isCallAt(history, position, nodes) && isAnswer(history, position)) return position
+  return undefined
+}
+
+/** The positions of the first and the last invocation after the last answer. */
+const findFailures = (history: History, answer: number, nodes: readonly string[]) => {
+  const failures: number[] = []
+  for (let position = answer + 1; position < history.length; position++)
+    if (isCallAt(history, position, nodes)) failures[Math.min(failures.length, 1)] = position
+  return failures
+}

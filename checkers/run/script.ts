@@ -1,0 +1,25 @@
+/**
+ * A scripted run, such as a finding, asks one question with a few calls. On a correct system the answer may be that
+ * those calls fail, so it needs less than a whole workload does. `recovery.ts` still demands that the system serves.
+ */
+import type { Checker } from '../checker.ts'
+import type { History } from '../history/history.ts'
+
+/**
+ * Makes a checker accept a run in which some kind of operation never succeeded, or in which reads saw nothing.
+ * @param reads the operations without side effects
+ */
+export const forScript = (check: Checker, reads: readonly string[]): Checker =>
+  Object.assign<Checker, Checker>((history, limits) => {
+    const verdict = check(history, limits)
+    if (verdict.valid !== 'unknown') return verdict
+    const { code, reason: _, ...rest } = verdict
+    const isEnough =
+      code === 'too-few-operations' || (code === 'vacuous' && hasRead(history, reads))
+    return isEnough ? { ...rest, valid: true } : verdict
+  }, check)
+
+const hasRead = (history: History, reads: readonly string[]): boolean => {
+  for (const { type, f } of history) if (type === 'ok' && reads.includes(f)) return true
+  return false
+}

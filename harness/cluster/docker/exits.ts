@@ -1,0 +1,137 @@
+/** Notices when the process of a node ends without a signal from schism, and finds the reason in its log. */
+import { constants } from 'node:os'
+import type { Exit } from '../../../checkers/shared/fault-events.ts'
+import { defined } from '../../../results/defined.ts'
+import { monotonicMs, wallTime } from '../../clock.ts'
+import type { NodeWatch } from '../cluster.ts'
+import { quoteLoggedError } from '../logged-error.ts'
+import { inspectNode } from './containers.ts'
+import { readOutput } from './logs.ts'
+import type { DockerNode } from './node.ts'
+
+/** A shell, and the engine, report death by a signal as this plus the signal's number. */
+const SIGNALLED = 128
+const KILLED = SIGNALLED + constants.signals.SIGKILL
+
+/** How schism ends a process. After `stop`, any exit code is an answer to the signal. */
+type Request = 'kill' | 'stop'
+
+/** One start of a node's container. */
+interface Life {
+  readonly node: DockerNode
+  readonly startedAt: Date
+  readonly startedMs: number
+  /** The requests to end it. */
+  readonly requests: Set<Request>
+  /** Resolves when its end is reported; absent while the engine starts it. */
+  reported?: Promise<void>
+}
+
+export class ExitWatcher {
+  private readonly lives = new Set<Life>()
+  /** Requests that are under way. One fault may kill a process that another fault is just starting. */
+  private readonly pending = new Set<{ readonly node: DockerNode; readonly request: Request }>()
+  private readonly lastStarts = new Map<DockerNode, Date>()
+  private watch: { observe(exit: Exit): void; readonly stopped: AbortSignal } | undefined
+
+  /** Watches the nodes that run now, and all that start later. */
+  begin(nodes: readonly DockerNode[], observe: (exit: Exit) => void): NodeWatch {
+    const stopped = new AbortController()
+    this.watch = { observe, stopped: stopped.signal }
+    for (const node of nodes) this.follow(this.addLife(node, this.findLastStart(node)))
+    return {
+      flush: () => this.flush(),
+      stop: () => {
+        this.watch = undefined
+        this.lives.clear()
+        stopped.abort()
+      },
+    }
+  }
+
+  /** When a node was last restarted; the distant past if it never was. */
+  findLastStart(node: DockerNode): Date {
+    return this.lastStarts.get(node) ?? new Date(0)
+  }
+
+  /** Runs work that ends a node's process, so that this is not reported. */
+  async whileEnding<T>(node: DockerNode, request: Request, work: () => Promise<T>): Promise<T> {
+    const entry = { node, request }
+    this.pending.add(entry)
+    for (const life of this.lives) if (life.node === node) life.requests.add(request)
+    try {
+      return await work()
+    } finally {
+      this.pending.delete(entry)
+    }
+  }
+
+  /** Runs work that starts a node. @param start returns false if the node was running already */
+  async whileStarting(node: DockerNode, start: () => Promise<boolean>): Promise<void> {
+    const life = this.addLife(node, wallTime())
+    let isNew = false
+    try {
+      isNew = await start()
+    } finally {
+      if (!isNew) this.lives.delete(life)
+    }
+    if (!isNew) return
+    this.lastStarts.set(node, life.startedAt)
+    this.follow(life)
+  }
+
+  private addLife(node: DockerNode, startedAt: Date): Life {
+    const requests = [...this.pending].flatMap((one) => (one.node === node ? [one.request] : []))
+    const life = { node, startedAt, startedMs: monotonicMs(), requests: new Set(requests) }
+    this.lives.add(life)
+    return life
+  }
+
+  private follow(life: Life): void {
+    life.reported = this.report(life)
+      // The watch has ended, or the engine has failed, which the next request to it reports.
+      .catch(() => {})
+      .finally(() => this.lives.delete(life))
+  }
+
+  private async report(life: Life): Promise<void> {
+    const { watch } = this
+    if (watch === undefined) return
+    const { node, requests } = life
+    const { StatusCode: exitCode } = (await node.engine
+      .getContainer(node.container)
+      .wait({ condition: 'not-running', abortSignal: watch.stopped })) as { StatusCode: number }
+    if (requests.has('stop') || (requests.has('kill') && exitCode === KILLED)) return
+    const exit = await describeExit(life, exitCode)
+    if (!watch.stopped.aborted) watch.observe(exit)
+  }
+
+  private async flush(): Promise<void> {
+    await Promise.all(
+      [...this.lives].map(async ({ node, reported }) => {
+        if (!(await inspectNode(node)).State.Running) await reported
+      }),
+    )
+  }
+}
+
+const describeExit = async (life: Life, exitCode: number): Promise<Exit> => {
+  const { node, startedAt, startedMs } = life
+  const [{ State }, output] = await Promise.all([inspectNode(node), readOutput(node, startedAt)])
+  const signal = Object.entries(constants.signals).find(
+    ([, number]) => SIGNALLED + number === exitCode,
+  )?.[0]
+  // A server does not send these signals to itself.
+  const isKilled = signal === 'SIGKILL' || signal === 'SIGTERM'
+  const killer = State.OOMKilled ? 'lack-of-memory' : 'outsider'
+  return {
+    kind: 'exit',
+    node: node.name,
+    exitCode,
+    ...defined({ signal, isSupervised: node.isSupervised }),
+    ...(isKilled ? { killedBy: killer } : {}),
+    ...quoteLoggedError(output),
+    // Last, because the checker subtracts it from the time at which the exit is recorded.
+    upMs: Math.round(monotonicMs() - startedMs),
+  }
+}

@@ -1,0 +1,15 @@
+/** What the log of a process says about its end, for every kind of cluster. */
+import type { Exit } from '../../checkers/shared/fault-events.ts'
+import { findLoggedError } from '../../checkers/shared/log-patterns.ts'
+
+/** How many of a node's last lines are searched for an error. Stack dumps and failed requests can fill thousands. */
+export const SEARCHED_LINES = 20_000
+
+/** @param output the lines that a process has printed before it ended */
+export const quoteLoggedError = (
+  output: readonly string[],
+): Pick<Exit, 'logLine' | 'hasFatalError'> => {
+  const error = findLoggedError(output, true)
+  if (error === undefined) return {}
+  return { logLine: error.logLine, ...(error.isFatal ? { hasFatalError: true } : {}) }
+}

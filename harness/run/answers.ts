@@ -1,0 +1,31 @@
+/** Follows during a run what the system has answered, so that the end of the run knows what to wait for. */
+import type { HistoryEvent } from '../../checkers/history/history.ts'
+
+/** A failure without an error is an answer, too: a refused compare-and-set, for example. */
+export const isAnswered = ({ type, error }: HistoryEvent): boolean =>
+  type === 'ok' || (type === 'fail' && error === undefined)
+
+export class AnswerTracker {
+  calls = 0
+  answers = 0
+  /** The time of the last answer, ns. */
+  lastAnswerAt = 0
+  /** Whether a call with side effects was made, and whether one succeeded. */
+  hasTriedWrite = false
+  hasWritten = false
+
+  /** @param safe the operations without side effects */
+  constructor(private readonly safe: ReadonlySet<string>) {}
+
+  /** @param event of a client */
+  handleEvent(event: HistoryEvent): void {
+    if (event.type === 'invoke') {
+      this.calls++
+      this.hasTriedWrite ||= !this.safe.has(event.f)
+    } else if (isAnswered(event)) {
+      this.answers++
+      this.lastAnswerAt = event.time
+      this.hasWritten ||= event.type === 'ok' && !this.safe.has(event.f)
+    }
+  }
+}

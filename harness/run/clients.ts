@@ -1,0 +1,68 @@
+/** What the clients do in the main phase, and for how long. */
+import { once } from 'node:events'
+import type { Call } from '../../checkers/history/history.ts'
+import type { RunRecord } from '../../results/run.ts'
+import type { PlannedCall } from '../../results/schedule.ts'
+import { type Clock, seconds, sleep } from '../clock.ts'
+import { script, stagger, stream } from '../generators/index.ts'
+import type { Generator } from '../plugin/generator.ts'
+import type { Plan } from '../plugin/workload.ts'
+import { random } from '../random.ts'
+import type { Injector } from '../schedule/injector.ts'
+import type { Interpreter } from './interpreter.ts'
+
+export interface ClientsContext {
+  readonly run: RunRecord
+  readonly plan: Plan
+  readonly clock: Clock
+  readonly interpreter: Interpreter<Call>
+  readonly injector: Injector
+  /** Ends the main phase early. */
+  readonly signal: AbortSignal
+}
+
+/**
+ * Makes the calls of the schedule if it lists any, otherwise those of the workload at the requested rate.
+ * @returns the rest of the workload's calls; undefined if it made none
+ */
+export const runClients = async (context: ClientsContext): Promise<Generator | undefined> => {
+  const { calls } = context.run.schedule
+  if (calls === undefined) return runWorkload(context)
+  await runScript(context, calls)
+  return undefined
+}
+
+const runWorkload = async (context: ClientsContext): Promise<Generator> => {
+  const { run, plan, clock, interpreter, injector, signal } = context
+  const until = clock.now() + seconds(run.timeLimitS)
+  const chance = stream(random(run.seed).fork('rate').seed)
+  const generator = stagger(seconds(1 / run.rate), chance, plan.generator)
+  const rest = await interpreter.run(generator, signal, { until })
+  // A workload that has run out of calls cannot test any further fault.
+  const late = clock.now() >= until ? injector.findLateEpisodes(signal) : undefined
+  return late === undefined ? rest : interpreter.run(rest, late)
+}
+
+const runScript = async (context: ClientsContext, calls: readonly PlannedCall[]): Promise<void> => {
+  const { run, clock, interpreter, injector, signal } = context
+  const begun = clock.now()
+  // Rounded, so that a call that is repeated comes at exactly the same time.
+  const steps = calls.map(({ at, thread, ...call }) => ({
+    at: Math.round(seconds(at)),
+    thread,
+    call,
+  }))
+  await interpreter.run(script(steps), signal, { until: begun + seconds(run.timeLimitS) })
+  const faultsEnd = begun + seconds(findEndOfPlannedFaults(run))
+  if (clock.now() < faultsEnd) await sleep(clock, Math.ceil(faultsEnd - clock.now()), signal)
+  const late = injector.findLateEpisodes(signal)
+  if (late?.aborted === false) await once(late, 'abort')
+}
+
+/** A script may have faults after its last call, such as the crash that loses it; s. */
+const findEndOfPlannedFaults = ({ schedule: { episodes }, timeLimitS }: RunRecord): number => {
+  const ends = episodes.map(({ at, until, for: length }) =>
+    at === undefined || until ? 0 : at + length,
+  )
+  return Math.min(timeLimitS, Math.max(0, ...ends))
+}

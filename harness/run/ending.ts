@@ -1,0 +1,200 @@
+/**
+ * The end of a run: heal everything, wait until the system is ready, do the final reads, and probe whether it serves.
+ * This file only records what happens; `checkers/run/` judges it.
+ */
+import type { Call, Key } from '../../checkers/history/history.ts'
+import { ATTEMPTS } from '../../checkers/progress.ts'
+import { findLoggedError } from '../../checkers/shared/log-patterns.ts'
+import type { RunRecord } from '../../results/run.ts'
+import { milliseconds, sleep } from '../clock.ts'
+import type { Environment, RunningCluster } from '../cluster/cluster.ts'
+import { NotReady } from '../errors.ts'
+import type { Generator } from '../plugin/generator.ts'
+import type { Plan } from '../plugin/workload.ts'
+import type { Recorder } from '../recorder.ts'
+import type { AnswerTracker } from './answers.ts'
+import { measureHostLoad } from './host-load.ts'
+import type { Interpreter } from './interpreter.ts'
+import { type ProbeRequest, probe } from './probe.ts'
+import type { StallDetector } from './stall.ts'
+
+export interface EndingContext {
+  readonly run: RunRecord
+  readonly plan: Plan
+  readonly cluster: RunningCluster
+  readonly environment: Environment
+  readonly recorder: Recorder
+  readonly answers: AnswerTracker
+  readonly stall: StallDetector
+  /** The operations without side effects. */
+  readonly safe: ReadonlySet<string>
+  /** The time that the system has to recover, ms. */
+  readonly timeoutMs: number
+  /** The clients of the main phase. */
+  readonly interpreter: Interpreter<Call>
+  /** The calls that the probe can use, the best first. */
+  readonly generators: readonly Generator[]
+  /** Aborts when the user interrupts the run, or when a node has failed for good. */
+  readonly signal: AbortSignal
+  /** Heals all faults. */
+  heal(): Promise<void>
+  /** The number of processes that have ended by themselves so far. */
+  countExits(): Promise<number>
+  /** Clients that together use every node. */
+  reachEachNode(): Interpreter<Call>
+}
+
+/** How often the run restarts nodes that have ended, as a supervisor would. */
+const RESTARTS = 2
+
+/** The pause before final reads that got no answer are repeated, ms. */
+const REPEAT_MS = 1000
+
+/** How long a system that never answered is probed, ms. */
+const BRIEF_MS = 1000
+
+export class Ending {
+  /** When the system was ready after the last heal; ns. */
+  private readyAt = 0
+  private stalled = new AbortController().signal
+
+  constructor(private readonly context: EndingContext) {}
+
+  /** @param keys those that clients have used; absent: the run has failed, so it gets no final reads and no end */
+  async run(keys?: readonly Key[]): Promise<void> {
+    const { recorder, environment, signal } = this.context
+    recorder.recordObservation({ kind: 'phase', phase: 'recovery' })
+    const stopMeasuring = environment.origin && measureHostLoad(environment.clock)
+    let serves = false
+    try {
+      const isReady = await this.recover()
+      if (isReady && keys !== undefined) await this.readFinalState(keys)
+      serves = isReady ? await this.probeService() : await this.probeEachNode()
+      if (!serves && !signal.aborted) await this.recordLoggedErrors()
+      if (isReady && keys !== undefined && !signal.aborted)
+        recorder.recordObservation({ kind: 'phase', phase: 'end' })
+    } finally {
+      const load = stopMeasuring?.()
+      if (load !== undefined && !serves) recorder.recordObservation(load)
+    }
+  }
+
+  /** @returns whether the system is ready */
+  private async recover(): Promise<boolean> {
+    const { recorder, environment, signal } = this.context
+    const begun = environment.clock.now()
+    // A node may have crashed after its heal, on damage that it found late.
+    await this.context.heal()
+    const reason = await this.awaitReady()
+    if (signal.aborted) return false
+    this.readyAt = environment.clock.now()
+    const afterMs = Math.round((this.readyAt - begun) / 1e6)
+    recorder.recordObservation(
+      reason === undefined
+        ? { kind: 'recovered', afterMs }
+        : { kind: 'unrecovered', afterMs, reason },
+    )
+    return reason === undefined
+  }
+
+  /** Waits for the system, and restarts nodes that have ended. @returns why it is not ready, if it is not */
+  private async awaitReady(): Promise<string | undefined> {
+    const { cluster, timeoutMs, signal, countExits } = this.context
+    let handled = 0
+    let exits = await countExits()
+    for (let restarts = 0; ; ) {
+      if (exits > handled) {
+        handled = exits
+        restarts++
+        // A node that ends at once is an exit like any other.
+        await cluster.processes!.start(cluster.nodes.map(({ name }) => name)).catch(() => {})
+      }
+      try {
+        await cluster.awaitReady(timeoutMs, signal)
+        return undefined
+      } catch (error) {
+        if (signal.aborted) return undefined
+        if (!(error instanceof NotReady)) throw error
+        exits = await countExits()
+        if (exits === handled || restarts === RESTARTS) return error.reason
+      }
+    }
+  }
+
+  /** Whether waiting for the system is worth the time: one that never answered gets no verdict anyway. */
+  private get isPatient(): boolean {
+    const { calls, episodes } = this.context.run.schedule
+    // The faults of a scripted run may have hit all of its few calls.
+    return this.context.answers.answers > 0 || (calls !== undefined && episodes.length > 0)
+  }
+
+  /** Reads the final state of every node, again and again until the system answers or its time is over. */
+  private async readFinalState(keys: readonly Key[]): Promise<void> {
+    const { recorder, plan, stall, answers, timeoutMs, environment } = this.context
+    const { clock } = environment
+    recorder.recordObservation({ kind: 'phase', phase: 'final' })
+    const final = typeof plan.final === 'function' ? plan.final(keys) : plan.final
+    if (final === undefined) return
+    const interpreter = this.context.reachEachNode()
+    this.stalled = stall.watch()
+    const signal = AbortSignal.any([this.context.signal, this.stalled])
+    const before = { calls: answers.calls, answers: answers.answers }
+    while (!signal.aborted) {
+      await interpreter.run(final, signal)
+      if (answers.calls === before.calls || answers.answers > before.answers) return
+      if (!this.isPatient || clock.now() >= this.readyAt + milliseconds(timeoutMs)) return
+      await sleep(clock, milliseconds(REPEAT_MS), signal)
+    }
+  }
+
+  /** @returns whether the system serves */
+  private async probeService(): Promise<boolean> {
+    const { run, answers, timeoutMs, environment } = this.context
+    // The history already shows that the system makes no progress.
+    if (this.stalled.aborted) return false
+    const isScripted = run.schedule.calls !== undefined
+    const needsWrite = isScripted ? answers.hasTriedWrite : answers.hasWritten
+    const deadline = this.isPatient
+      ? this.silentSince + milliseconds(timeoutMs)
+      : environment.clock.now() + milliseconds(BRIEF_MS)
+    return this.probe(needsWrite ? 'write' : 'answer', deadline)
+  }
+
+  /** Finds the nodes that do not serve in a system that is not ready. @returns false */
+  private async probeEachNode(): Promise<false> {
+    const { run, environment } = this.context
+    // If the system promises progress, its own word that it is not ready is enough.
+    if (run.progress !== undefined) return false
+    const enoughMs = ATTEMPTS * run.operationTimeoutMs + BRIEF_MS
+    await this.probe('each-node', environment.clock.now() + milliseconds(enoughMs))
+    return false
+  }
+
+  private get silentSince(): number {
+    return Math.max(this.readyAt, this.context.answers.lastAnswerAt)
+  }
+
+  /** @returns whether the probe got the answer that it waited for */
+  private async probe(goal: ProbeRequest['goal'], deadline: number): Promise<boolean> {
+    const { interpreter, generators, safe, signal, recorder, timeoutMs, environment } = this.context
+    const result = await probe({ interpreter, generators, safe, signal, goal, deadline })
+    if (signal.aborted) return false
+    const silentMs = Math.ceil((environment.clock.now() - this.silentSince) / 1e6)
+    recorder.recordObservation({ kind: 'probe', ...result, silentMs, timeoutMs })
+    return result.error === undefined
+  }
+
+  /** A thread may have died in a process that still runs. */
+  private async recordLoggedErrors(): Promise<void> {
+    const { cluster, recorder } = this.context
+    const found = await Promise.all(
+      cluster.nodes.map(async ({ name }) => {
+        const error = findLoggedError((await cluster.readOutput?.(name)) ?? [], false)
+        return error === undefined ? [] : [{ node: name, ...error }]
+      }),
+    )
+    const fatalFirst = found.flat().toSorted((a, b) => Number(b.isFatal) - Number(a.isFatal))
+    for (const { node, logLine } of fatalFirst)
+      recorder.recordObservation({ kind: 'logged-error', node, logLine })
+  }
+}

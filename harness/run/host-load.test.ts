@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest'
+import { monotonicMs, realClock } from '../clock.ts'
+import { Scheduler } from '../cluster/sim/scheduler.ts'
+import { measureHostLoad } from './host-load.ts'
+
+test('timers that come on time show no starvation', async () => {
+  const clock = new Scheduler()
+  const stop = measureHostLoad(clock)
+  await clock.run(new Promise<void>((resolve) => clock.after(1e9, resolve)))
+  expect(stop()).toMatchObject({ lateShare: 0 })
+})
+
+test('a process that gets no turn shows it', () => {
+  const stop = measureHostLoad(realClock())
+  for (const end = monotonicMs() + 400; monotonicMs() < end; );
+  expect((stop() as { lateShare: number }).lateShare).toBeGreaterThan(0.7)
+})

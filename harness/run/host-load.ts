@@ -1,0 +1,35 @@
+/** Measures whether the host had processor time to spare. On a starved host, a correct system may seem to hang. */
+import { cpus, loadavg } from 'node:os'
+import type { Observation } from '../../checkers/shared/fault-events.ts'
+import { type Clock, milliseconds } from '../clock.ts'
+
+const INTERVAL_NS = milliseconds(100)
+
+/** Starts to measure on a real clock. @returns a function that ends it and returns the result */
+export const measureHostLoad = (clock: Clock): (() => Observation) => {
+  const begun = clock.now()
+  let due = begun
+  let lateNs = 0
+  let cancel = (): void => {}
+  const addLateness = (): void => {
+    lateNs += Math.max(0, clock.now() - due)
+  }
+  const tick = (): void => {
+    addLateness()
+    due = clock.now() + INTERVAL_NS
+    cancel = clock.after(INTERVAL_NS, tick)
+  }
+  tick()
+  return () => {
+    cancel()
+    addLateness()
+    const lateShare = roundToHundredths(lateNs / Math.max(1, clock.now() - begun))
+    return {
+      kind: 'host',
+      lateShare,
+      loadPerCore: roundToHundredths(loadavg()[0]! / Math.max(1, cpus().length)),
+    }
+  }
+}
+
+const roundToHundredths = (value: number): number => Math.round(100 * value) / 100

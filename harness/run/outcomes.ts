@@ -1,0 +1,59 @@
+/** Decides between ok, fail and info, from what a client returns or throws. No other file does. */
+import type { Call } from '../../checkers/history/history.ts'
+import { codedMessageOf, DefiniteError, MalformedAnswer, Refused } from '../errors.ts'
+import type { ShapeCheck } from './shapes.ts'
+
+export interface Outcome {
+  readonly type: 'ok' | 'fail' | 'info'
+  /** The observed value; absent: the call's own value. */
+  readonly value?: unknown
+  readonly error?: string
+  /** What was wrong with the answer, if it was malformed. */
+  readonly malformed?: string | undefined
+}
+
+interface Rules {
+  /** Operations (`f`) without side effects. */
+  readonly safe: ReadonlySet<string>
+  readonly checkShape?: ShapeCheck | undefined
+}
+
+/** @param type `fail` for a refusal that returned the current value */
+export const outcomeOfAnswer = (
+  rules: Rules,
+  call: Call,
+  type: 'ok' | 'fail',
+  value: unknown,
+): Outcome => {
+  const expected = rules.checkShape?.(call, value === undefined ? call.value : value)
+  if (expected === undefined) return { type, value }
+  return outcomeOfError(rules, call, new MalformedAnswer(value, expected))
+}
+
+export const outcomeOfError = (rules: Rules, call: Call, error: unknown): Outcome => {
+  if (error instanceof Refused) return outcomeOfAnswer(rules, call, 'fail', error.value)
+  const outcome: Outcome =
+    error instanceof DefiniteError
+      ? { type: 'fail', error: error.message }
+      : indeterminateOutcome(rules, call, codedMessageOf(error))
+  const malformed = findMalformedAnswer(error)
+  return malformed === undefined ? outcome : { ...outcome, malformed: malformed.message }
+}
+
+export const indeterminateOutcome = ({ safe }: Rules, call: Call, error: string): Outcome => ({
+  type: safe.has(call.f) ? 'fail' : 'info',
+  error,
+})
+
+/** Causes may form a cycle. */
+const MOST_CAUSES = 8
+
+/** A client may wrap the error, for example to say that the transaction around the read was rolled back. */
+const findMalformedAnswer = (error: unknown): MalformedAnswer | undefined => {
+  let cause = error
+  for (let depth = 0; depth < MOST_CAUSES && cause instanceof Error; depth++) {
+    if (cause instanceof MalformedAnswer) return cause
+    cause = cause.cause
+  }
+  return undefined
+}

@@ -1,0 +1,77 @@
+/**
+ * The form that answers must have, for each data type in which the system chooses a part of the answer
+ * (`plugin/data-types.ts`). Whether the content is right is a question for the checkers.
+ */
+import type { Call } from '../../checkers/history/history.ts'
+import type { DataType } from '../plugin/data-types.ts'
+
+/** @returns what was expected instead of this answer; undefined if it has the right form */
+export type ShapeCheck = (call: Call, answer: unknown) => string | undefined
+
+interface Shape {
+  readonly expected: string
+  readonly fits: (value: unknown) => boolean
+}
+
+const isInteger = Number.isSafeInteger
+const isIntegerOrNull = (value: unknown): boolean => value === null || isInteger(value)
+const isList = (value: unknown): boolean => Array.isArray(value) && value.every(isInteger)
+const isRecord = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+const integerOrNull: Shape = { expected: 'an integer or null', fits: isIntegerOrNull }
+const list: Shape = { expected: 'a list of integers', fits: isList }
+const listOrNull: Shape = { ...list, fits: (value) => value === null || isList(value) }
+const id: Shape = {
+  expected: 'a number or a text',
+  fits: (value) => typeof value === 'number' || typeof value === 'string',
+}
+const balances: Shape = {
+  expected: 'an integer or null for each account',
+  fits: (value) => isRecord(value) && Object.values(value).every(isIntegerOrNull),
+}
+const twoLists: Shape = {
+  expected: 'two lists of integers',
+  fits: (value) => Array.isArray(value) && value.length === 2 && value.every(isList),
+}
+
+/** Checks the answers to one kind of operation. */
+const answersTo =
+  (f: string, { expected, fits }: Shape): ShapeCheck =>
+  (call, answer) =>
+    call.f !== f || fits(answer) ? undefined : expected
+
+/** A refused compare-and-set may say what it saw. */
+const register: ShapeCheck = ({ f }, answer) => {
+  const seen = f === 'read' ? answer : f === 'cas' && Array.isArray(answer) ? answer[2] : null
+  return isIntegerOrNull(seen ?? null) ? undefined : integerOrNull.expected
+}
+
+/** The answer repeats the steps of the transaction, and each read has a value of this shape. */
+const transactionOf =
+  ({ expected, fits }: Shape): ShapeCheck =>
+  (call, answer) => {
+    const steps = call.value as readonly unknown[]
+    if (!Array.isArray(answer) || answer.length !== steps.length || !answer.every(Array.isArray))
+      return `a list of ${steps.length} steps`
+    return answer.every((step) => step[0] !== 'r' || fits(step[2] ?? null))
+      ? undefined
+      : `${expected} in each read`
+  }
+
+export const shapeChecks: { readonly [Type in DataType]?: ShapeCheck } = {
+  register,
+  'read-write': register,
+  session: register,
+  set: answersTo('read', list),
+  'removable-set': answersTo('read', list),
+  broadcast: answersTo('read', list),
+  queue: answersTo('dequeue', integerOrNull),
+  id: answersTo('generate', id),
+  bank: answersTo('read', balances),
+  predicate: answersTo('scan', twoLists),
+  watch: answersTo('read', integerOrNull),
+  'multi-register': transactionOf(integerOrNull),
+  'rw-register': transactionOf(integerOrNull),
+  'list-append': transactionOf(listOrNull),
+}

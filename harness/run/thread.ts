@@ -1,0 +1,50 @@
+/** The state that the interpreter keeps for each client thread. */
+import type { Call, HistoryEvent, OpType } from '../../checkers/history/history.ts'
+import type { Client, Session } from '../plugin/client.ts'
+import type { NewEvent } from '../recorder.ts'
+
+/** A client with its callbacks, which are created once per client instead of once per operation. */
+export interface Connection<C extends Call> {
+  readonly client: Client<C>
+  readonly onAnswer: (value: C['value']) => void
+  readonly onError: (error: unknown) => void
+}
+
+/** State of a thread. */
+export interface Thread<C extends Call> {
+  readonly number: number
+  readonly node: string
+  process: number
+  session: Session
+  connection: Connection<C> | undefined
+  /** Aborts the client's current operation. One per client, because an operation that times out ends its client. */
+  abort: AbortController
+  /** The pending call. A completion without a pending call is late and ignored. */
+  call: C | undefined
+  /** The completion of the last call, until it is recorded. */
+  completion: NewEvent<C> | undefined
+  /** The invocation of the last call, and what was wrong with its answer. */
+  invocation: HistoryEvent<C> | undefined
+  malformed: string | undefined
+  /** Counts calls, to detect clients that open only after their call has timed out. */
+  callCount: number
+  /** When the pending call times out; ns. */
+  deadline: number
+  /** Cancels the timeout timer; undefined if none is set. */
+  cancelTimeout: (() => void) | undefined
+}
+
+/**
+ * Creates an event for a call. Lists each field, because copying with a spread costs more than the rest of recording,
+ * and each operation has two events.
+ */
+export const createEvent = <C extends Call>(
+  { process, node }: Thread<C>,
+  { f, key }: C,
+  type: OpType,
+  value: unknown,
+  time: number,
+): NewEvent<C> =>
+  (key === undefined
+    ? { index: 0, time, type, process, f, value, node }
+    : { index: 0, time, type, process, f, key, value, node }) as unknown as NewEvent<C>

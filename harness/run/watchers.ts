@@ -1,0 +1,63 @@
+/** Samples the leaders and the clocks of a cluster during a run, and records them in the history. */
+import { type Clock, milliseconds, sleep } from '../clock.ts'
+import type { ClockReading } from '../plugin/capabilities/clocks.ts'
+import type { Cluster } from '../plugin/cluster.ts'
+import type { Recorder } from '../recorder.ts'
+
+/** Interval for asking the system for its leader; ms. */
+const LEADERS_MS = 250
+
+/** Interval for reading the nodes' clocks in a run that skews them; ms. */
+const CLOCKS_MS = 1000
+
+export interface WatchContext {
+  readonly cluster: Cluster
+  readonly clock: Clock
+  readonly recorder: Recorder
+  /** Ends the watching. */
+  readonly signal: AbortSignal
+}
+
+/** Records every change of leader. */
+export const watchLeaders = async (context: WatchContext): Promise<void> => {
+  const { cluster, clock, recorder, signal } = context
+  let known = ''
+  while (!signal.aborted) {
+    const primaries = (await cluster.primaries().catch(() => [])).toSorted()
+    if (signal.aborted) return
+    if (primaries.join() !== known) recorder.recordObservation({ kind: 'primaries', primaries })
+    known = primaries.join()
+    await sleep(clock, milliseconds(LEADERS_MS), signal)
+  }
+}
+
+/** Records the nodes' clock offsets. */
+export const watchClocks = async (context: WatchContext): Promise<void> => {
+  const { cluster, clock, recorder, signal } = context
+  const names = cluster.nodes.map(({ name }) => name)
+  while (!signal.aborted) {
+    const offsets = await measureClockOffsets(cluster, names).catch(() => ({}))
+    if (signal.aborted) return
+    recorder.recordObservation({ kind: 'clock', offsets })
+    await sleep(clock, milliseconds(CLOCKS_MS), signal)
+  }
+}
+
+/** Returns one offset per node, in ms: that of the process whose clock is furthest from the host's. */
+const measureClockOffsets = async (
+  cluster: Cluster,
+  nodes: readonly string[],
+): Promise<Readonly<Record<string, number>>> => {
+  const readings = await cluster.clocks!.read(nodes)
+  const furthest = (read: readonly ClockReading[]): number =>
+    read.reduce(
+      (worst, { offsetMs }) => (Math.abs(offsetMs) > Math.abs(worst) ? offsetMs : worst),
+      0,
+    )
+  return Object.fromEntries(
+    nodes.flatMap((node) => {
+      const read = readings[node]!
+      return read.length === 0 ? [] : [[node, Math.round(furthest(read) * 1000) / 1000]]
+    }),
+  )
+}

@@ -1,0 +1,65 @@
+// A Maelstrom node for the workload lin-kv: node lin-kv-node.mjs [MODE]. It is correct only as the single node.
+//
+//   correct        (default) a linearizable store that keeps its data in memory
+//   lose-writes    acknowledges every write, and forgets every third
+//   refuse         answers every request with "temporarily unavailable"
+//   die            serves 20 requests, and refuses all later ones
+//   hang           serves 20 requests, and ignores all later ones
+//   read-only      serves 20 requests, and then only reads
+//   crash          throws an uncaught TypeError at the 21st request
+//   garbage        answers every third read without a value
+//   print-garbage  prints a line that is no message at the 21st request
+//
+// An argument that starts with "@" names a file that contains the mode, so that one command can change its behaviour.
+import { readFileSync } from 'node:fs'
+import { createInterface } from 'node:readline'
+
+const [argument = 'correct'] = process.argv.slice(2)
+const mode = argument.startsWith('@') ? readFileSync(argument.slice(1), 'utf8').trim() : argument
+
+const HEALTHY_REQUESTS = 20
+const errors = { unavailable: 11, missingKey: 20, otherValue: 22 }
+
+const values = new Map()
+const counts = { requests: 0, reads: 0, writes: 0 }
+
+const error = (code) => ({ type: 'error', code })
+
+const handlers = {
+  read: ({ key }) => {
+    if (mode === 'garbage' && ++counts.reads % 3 === 0) return { rubbish: true }
+    return values.has(key) ? { value: values.get(key) } : error(errors.missingKey)
+  },
+  write: ({ key, value }) => {
+    if (mode !== 'lose-writes' || ++counts.writes % 3 !== 0) values.set(key, value)
+    return {}
+  },
+  cas: ({ key, from, to }) => {
+    if (!values.has(key)) return error(errors.missingKey)
+    if (values.get(key) !== from) return error(errors.otherValue)
+    values.set(key, to)
+    return {}
+  },
+}
+
+/** @returns the fields of the answer; undefined for no answer */
+const answer = (body) => {
+  if (body.type === 'init') return {}
+  if (mode === 'refuse') return error(errors.unavailable)
+  if (++counts.requests > HEALTHY_REQUESTS) {
+    if (mode === 'hang') return undefined
+    if (mode === 'die') return error(errors.unavailable)
+    if (mode === 'read-only' && body.type !== 'read') return error(errors.unavailable)
+    if (mode === 'crash') throw new TypeError('the log has a hole')
+    if (mode === 'print-garbage') console.log('debug: here')
+  }
+  return handlers[body.type](body)
+}
+
+createInterface({ input: process.stdin }).on('line', (line) => {
+  const { src, dest, body } = JSON.parse(line)
+  const fields = answer(body)
+  if (fields === undefined) return
+  const reply = { type: `${body.type}_ok`, in_reply_to: body.msg_id, ...fields }
+  console.log(JSON.stringify({ src: dest, dest: src, body: reply }))
+})

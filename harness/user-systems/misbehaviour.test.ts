@@ -1,0 +1,78 @@
+/** Programs and servers that crash, hang or answer garbage, from the command line to the stored verdict. */
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, expect, test } from 'vitest'
+import type { VerdictRecord } from '../../results/run.ts'
+import { commandIn } from '../testing/command.ts'
+import { Loopback } from '../testing/loopback.ts'
+
+const cwd = mkdtempSync(join(tmpdir(), 'schism-misbehaviour-'))
+const latest = join(cwd, 'results/runs/latest')
+const schism = commandIn({ cwd })
+const node = join(import.meta.dirname, '../testing/lin-kv-node.mjs')
+const short = '--time-limit 1 --rate 100 --seed 1 --operation-timeout 1 --recovery-timeout 2'.split(
+  ' ',
+)
+
+const runProgram = (mode: string) =>
+  schism('test', '--program', `node ${node} ${mode}`, '-w', 'lin-kv', '--nodes', '1', ...short)
+
+const readVerdict = (): VerdictRecord =>
+  JSON.parse(readFileSync(join(latest, 'verdict.json'), 'utf8'))
+
+/** On a starved host a silent system rightly gets no verdict. */
+const expectNoProgress = (exitCode: number): void => {
+  const { anomalies, reason } = readVerdict()
+  if (exitCode === 2) expect(reason).toContain('the host was starved')
+  else expect([exitCode, anomalies[0]?.type]).toEqual([1, 'no-progress'])
+}
+
+test.each([
+  ['correct', 0, undefined],
+  ['refuse', 2, undefined],
+  ['read-only', 2, undefined],
+  ['lose-writes', 1, expect.any(String)],
+  ['crash', 1, 'crash'],
+  ['garbage', 1, 'malformed-answer'],
+  ['print-garbage', 1, 'protocol-error'],
+])(
+  'a program in the mode %s exits with %i, also when it is checked again',
+  async (mode, code, type) => {
+    expect((await runProgram(mode)).exitCode).toBe(code)
+    const { anomalies, problems } = readVerdict()
+    expect([anomalies[0]?.type, problems]).toEqual([type, []])
+    expect((await schism('check', latest)).exitCode).toBe(code)
+  },
+)
+
+test.each(['die', 'hang'])('a program in the mode %s makes no progress', async (mode) => {
+  expectNoProgress((await runProgram(mode)).exitCode)
+})
+
+test('the report of a crash names the node and the exception', async () => {
+  const { stdout } = await runProgram('crash')
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
+    /^VIOLATION \S+ crashed: n0 ended with exit code 1 at .* TypeError: the log has a hole/,
+  )
+})
+
+test('a valid run is unknown once its last event is cut off', async () => {
+  await runProgram('correct')
+  const file = join(latest, 'history.jsonl')
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/.*"phase":"end".*\n/, ''))
+  expect((await schism('check', latest)).exitCode).toBe(2)
+})
+
+const loopback = new Loopback()
+afterEach(() => loopback.stop())
+
+test('a server that stops answering, also to the readiness check, makes no progress', async () => {
+  let requests = 0
+  const server = createServer(({ method }, response) => {
+    if (++requests < 10) response.writeHead(method === 'GET' ? 404 : 500).end()
+  })
+  const hosts = ['--hosts', `n1=127.0.0.1:${await loopback.listen(server)}`, '--client', 'http']
+  expectNoProgress((await schism('test', ...hosts, '-w', 'register', ...short)).exitCode)
+})
