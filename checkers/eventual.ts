@@ -30,7 +30,7 @@ import type { Meter } from './shared/limits.ts'
 import { appendTo } from './shared/maps.ts'
 import { roundToThousandths } from './shared/quantiles.ts'
 import {
-  explainUnrest,
+  explainUnsettled,
   findFinalReads,
   findRest,
   listNodes,
@@ -61,7 +61,7 @@ export const eventualWith = ({ graceMs = 0, order = 'realtime' }: EventualOption
       ({ start }) => start > rest && time[start]! >= from,
     )
     const findings = new Findings(cells)
-    const open = explainUnrest(history)
+    const open = explainUnsettled(history)
     const settled = new ReplicaComparison(cells, listNodes(history), findings, meter)
     if (open === undefined)
       for (let key = 0; key < cells.keys; key++) settled.visit(key, sites.get(key))

@@ -8,10 +8,11 @@
  * - `stale`: it was only late. This is a violation only with `linearizable: true`.
  *
  * The last reads of a replica must begin after the faults were healed and the adds had ended. If the system did
- * not serve again after its faults, there are no final reads, and missing elements are not judged unless
- * linearizability is promised.
+ * not serve again after its faults, or the run was cut off, there are no final reads, and missing elements are not
+ * judged unless linearizability is promised.
  * - `unexpected`: an element was read before an add that did not fail had begun.
  * - `duplicated`: a read holds an element twice.
+ * - with `order`, the anomalies of `set/order.ts`.
  * - `recovered` is no anomaly: the add of the element has an unknown outcome.
  *
  * Acknowledged elements that no read had to hold (`neverRead`) make the verdict `unknown`.
@@ -31,6 +32,7 @@ import { defineOptions, findInitialValue } from './shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from './shared/define-checker.ts'
 import { readObservations } from './shared/fault-events.ts'
 import { roundToThousandths, summarizeQuantiles } from './shared/quantiles.ts'
+import { isCutOff } from './shared/quiescence.ts'
 
 export interface SetOptions {
   /** Whether every read must hold everything that was acknowledged or read before it began; false unless given. */
@@ -49,8 +51,8 @@ export const setWith = ({
   definePerKeyChecker('set', (history, meter) => {
     const initial = readInitialElements(findInitialValue(beginning, history))
     const fates = traceElements(history, linearizable, meter, initial)
-    const isFinal =
-      linearizable || !readObservations(history).some(({ kind }) => kind === 'unrecovered')
+    const isUnrecovered = readObservations(history).some(({ kind }) => kind === 'unrecovered')
+    const isFinal = linearizable || !(isUnrecovered || isCutOff(history))
     const ending = findFinalGaps(history, fates, meter)
     const groups = classifyElements(fates, ending, isFinal)
     const stats = makeStats(history, fates, groups)

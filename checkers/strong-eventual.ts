@@ -23,7 +23,7 @@ import type { Checker, CheckerPlugin, Stats } from './checker.ts'
 import { canonical } from './model.ts'
 import { definePerKeyChecker, makeVerdict } from './shared/define-checker.ts'
 import type { Meter } from './shared/limits.ts'
-import { explainUnrest, findFinalReads, findRest } from './shared/quiescence.ts'
+import { explainUnsettled, findFinalReads, findRest } from './shared/quiescence.ts'
 import { AnomalyFormatter } from './strong-eventual/anomalies.ts'
 import type { Crdt } from './strong-eventual/crdts.ts'
 import { Replicas, type Snapshot } from './strong-eventual/replicas.ts'
@@ -42,7 +42,8 @@ export const strongEventualWith = ({ crdt }: StrongEventualOptions): Checker =>
     const phantom = replicas.snapshots.filter((read) => replicas.phantomOf(read) !== undefined)
     const { wrong, judged } = findWrongStates(replicas, meter, crdt)
     const reversals = findReversals(replicas, meter, crdt)
-    const undelivered = explainUnrest(history) === undefined ? findUndelivered(replicas, meter) : []
+    const undelivered =
+      explainUnsettled(history) === undefined ? findUndelivered(replicas, meter) : []
     const stats: Stats = {
       ...{ updates: replicas.updates, reads: replicas.snapshots.length },
       ...{ divergent: divergent.length, phantom: phantom.length },

@@ -11,6 +11,7 @@ import {
   findFinalReads,
   findNodeName,
   findRest,
+  isCutOff,
   listNodes,
   type ReplicaReads,
 } from '../shared/quiescence.ts'
@@ -41,7 +42,10 @@ export const findFinalGaps = (history: History, fates: ElementFates, meter: Mete
     if (read !== NEVER && fates.acked[element] !== NEVER) missing.push(element)
   })
   return {
-    gaps: missing.length === 0 ? [] : findGaps(history, fates, sites, missing, meter),
+    gaps:
+      missing.length === 0 || isCutOff(history)
+        ? []
+        : findGaps(history, fates, sites, missing, meter),
     unread: listUnreadNodes(history, sites),
   }
 }

@@ -4,7 +4,7 @@
  * converged by its last read.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../history/history.ts'
-import { nameEpisode, readEpisodes } from './fault-events.ts'
+import { findObservations, nameEpisode, readEpisodes } from './fault-events.ts'
 import { appendTo } from './maps.ts'
 
 /** An ok read. */
@@ -56,6 +56,18 @@ export const explainUnrest = (history: History): string | undefined => {
   const open = readEpisodes(history).find(({ healedAt }) => healedAt === undefined)
   return open === undefined ? undefined : `the fault ${nameEpisode(open)} was not healed`
 }
+
+/**
+ * Whether this is the history of a run that was cut off before its final reads were over. A write that is missing
+ * from it may only be late. Histories of other tools have no phases, and count as whole.
+ */
+export const isCutOff = (history: History): boolean =>
+  (findObservations(history, 'phase').at(-1)?.phase ?? 'end') !== 'end'
+
+/** The reason why the last reads need not show the final state. */
+export const explainUnsettled = (history: History): string | undefined =>
+  explainUnrest(history) ??
+  (isCutOff(history) ? 'the run ended before replicas had time to converge' : undefined)
 
 /** The nodes that the history names, sorted. */
 export const listNodes = ({ nodeNames }: History): readonly string[] => [...nodeNames].sort()

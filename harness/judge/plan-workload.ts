@@ -43,7 +43,8 @@ export const planCheckersWithNotes = (run: RunRecord, workload: Workload): Plan[
   const promise = findJudgedPromise(run.claim)
   const [strongest] = Object.keys(workload.promises ?? {})
   if (strongest === undefined || strongest === findLevel(workload, promise)) return checkers
-  const promised = planForPromise(run, workload, promise).checkers
+  const own = Object.keys(planForPromise(run, workload, promise).checkers)
+  const promised = Object.fromEntries(own.map((name) => [name, checkers[name]!]))
   const stronger = planForPromise(run, workload, strongest).checkers
   return { ...checkers, ...noteAllowed(promised, stronger, run.claim.model) }
 }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/checker.ts'
+import { type EventInput, History } from '../../checkers/history/history.ts'
 import { lines } from '../../checkers/testing/histories.ts'
 import { loadCatalog } from '../catalog.ts'
 import { planCheckersWithNotes, planWorkload } from '../judge/plan-workload.ts'
@@ -88,10 +89,9 @@ test('a stored run notes what its promise allows, and a hunt does not', () => {
     const checkers = isStored
       ? planCheckersWithNotes(run, workload)
       : planWorkload(run, workload).checkers
-    const verdicts = Object.entries(checkers).map(([name, check]) => [
-      name,
-      check(history, unlimited),
-    ])
+    // The history has no phases, so the checkers of the run as a whole would say unknown.
+    const own = Object.entries(checkers).filter(([name]) => !name.startsWith('run-'))
+    const verdicts = own.map(([name, check]) => [name, check(history, unlimited)])
     return makeVerdictRecord('run', Object.fromEntries(verdicts), [])
   }
   expect(judge('snapshot-isolation', true)).toMatchObject({
@@ -101,3 +101,31 @@ test('a stored run notes what its promise allows, and a hunt does not', () => {
   expect(judge('snapshot-isolation', false)).toMatchObject({ valid: true, notes: [] })
   expect(judge('serializable', true)).toMatchObject({ valid: false, notes: [] })
 })
+
+test.each(['set', 'register'])(
+  'a late write to a %s is not lost if the run is cut off before its end',
+  (name) => {
+    const [f, empty] = name === 'set' ? ['add', []] : ['write', null]
+    const phase = (value: string): EventInput => ({
+      process: 'nemesis',
+      type: 'info',
+      f: 'observe',
+      value: { kind: 'phase', phase: value },
+    })
+    const operations = lines(
+      `0 invoke ${f} 1`,
+      `0 ok ${f} 1`,
+      '1 invoke read',
+      `1 ok read ${JSON.stringify(empty)}`,
+    )
+    const events = [
+      phase('main'),
+      ...[...operations].map(({ index: _, time: __, ...event }) => event),
+    ]
+    const run = plan('etcd', { workload: name, promise: 'eventual' })
+    const { checkers } = planWorkload(run, catalog.workloads.get(name)!)
+    const check = checkers.set ?? checkers.eventual!
+    expect(check(History.from(events), unlimited).valid).toBe('unknown')
+    expect(check(History.from([...events, phase('end')]), unlimited).valid).toBe(false)
+  },
+)

@@ -182,6 +182,9 @@ const anomalySentences: Readonly<
 const describeLoss = (anomaly: FoundAnomaly, { verdict, run }: Findings): string | undefined => {
   const { lost, acknowledged, lostUnacknowledged } = verdict.checkers[anomaly.checker]?.stats ?? {}
   if (typeof lost !== 'number') return undefined
+  // Of registers, the checker counts the keys that end with an overwritten value.
+  if (objects.get(run?.workload ?? '') === 'register')
+    return `lost acknowledged writes to ${counted(lost, 'register')}`
   if (typeof acknowledged !== 'number' || lostUnacknowledged !== undefined)
     return `lost ${counted(lost, 'element')}${ofObject(anomaly, run)}`
   const all = acknowledged < lost ? '' : ` of ${count(acknowledged)}`
