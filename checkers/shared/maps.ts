@@ -1,5 +1,12 @@
 /** Maps from keys to lists and to consecutive numbers, and sets of numbers that are joined. */
 
+/**
+ * Looks up a name that comes from input. `table[name]` would also find what every object inherits:
+ * `ownValue({}, 'constructor')` is undefined.
+ */
+export const ownValue = <V>(table: Readonly<Record<string, V>>, name: string): V | undefined =>
+  Object.hasOwn(table, name) ? table[name] : undefined
+
 /** Appends a value to the list of a key. */
 export const appendTo = <K, V>(lists: Map<K, V[]>, key: K, value: V): void => {
   const list = lists.get(key)

@@ -1,0 +1,115 @@
+/** For fuzz tests: values that input rarely has and code rarely expects, and edits that put them into JSON data. */
+import fc from 'fast-check'
+
+/** Every object inherits these, so a lookup by such a name finds something in an empty object. */
+export const inheritedNames = [
+  'constructor',
+  '__proto__',
+  'toString',
+  'valueOf',
+  'hasOwnProperty',
+] as const
+
+const objectWith = (name: string, value: unknown): unknown => Object.fromEntries([[name, value]])
+
+const nested = (depth: number): unknown => (depth === 0 ? 1 : [nested(depth - 1)])
+
+/** `String()`, `Number()`, `<` and template literals throw a TypeError for this object. */
+const unprintable = objectWith('toString', 1)
+
+export const oddValues: readonly unknown[] = [
+  ...[null, true, false, '', ' ', 'a\nb', '\u0000', '-1', '99999999999999999999'],
+  ...[0, -1, 0.5, 2 ** 31, -(2 ** 31), 2 ** 32 + 1, Number.MAX_SAFE_INTEGER, 1e300, -1e300],
+  ...[[], {}, [null], [[]], [{}], [null, null], [1, 2, 3, 4], nested(100)],
+  ...inheritedNames,
+  ...inheritedNames.map((name) => [name]),
+  ...[...inheritedNames, 'toJSON', 'length'].map((name) => objectWith(name, 1)),
+  objectWith('__proto__', { length: 1e9 }),
+  ...[[unprintable], [unprintable, unprintable], [[unprintable, 1, 1]], { a: unprintable }],
+]
+
+/** One change of JSON data. `place` chooses among all parts of the data, modulo their number. */
+export interface Edit {
+  /** `replace-equal` replaces all parts that equal the chosen one, so that references to it still match. */
+  readonly kind: 'replace' | 'replace-equal' | 'remove' | 'rename' | 'add'
+  readonly place: number
+  readonly name: string
+  readonly value: unknown
+}
+
+/** Lists of one to three edits. @param more odd values of the format under test */
+export const oddEdits = (more: readonly unknown[] = []): fc.Arbitrary<readonly Edit[]> => {
+  const value = fc.oneof(
+    { weight: 5, arbitrary: fc.constantFrom(...oddValues, ...more) },
+    { weight: 1, arbitrary: fc.constant(unprintable) },
+  )
+  const edit = fc.record({
+    kind: fc.constantFrom('replace', 'replace-equal', 'remove', 'rename', 'add'),
+    place: fc.nat(1_000_000),
+    name: fc.constantFrom(...inheritedNames),
+    value,
+  })
+  return fc.noBias(fc.array(edit, { minLength: 1, maxLength: 3 }))
+}
+
+type Container = Record<string, unknown> | unknown[]
+
+interface Part {
+  readonly parent: Container
+  readonly key: string
+  readonly value: unknown
+}
+
+const isContainer = (value: unknown): value is Container =>
+  typeof value === 'object' && value !== null
+
+const partsOf = (parent: unknown): readonly Part[] =>
+  isContainer(parent)
+    ? Object.entries(parent).flatMap(([key, value]) => [{ parent, key, value }, ...partsOf(value)])
+    : []
+
+/** Unlike an assignment, this makes `__proto__` an ordinary field. */
+const put = (parent: Container, key: string, value: unknown): void => {
+  const field = { enumerable: true, writable: true, configurable: true }
+  Object.defineProperty(parent, key, { ...field, value: structuredClone(value) })
+}
+
+const remove = ({ parent, key }: Part): void => {
+  if (Array.isArray(parent)) parent.splice(Number(key), 1)
+  else delete parent[key]
+}
+
+const applyEdit = (parts: readonly Part[], { kind, place, name, value }: Edit): void => {
+  const part = parts[place % parts.length]
+  if (part === undefined) return
+  const { parent, key } = part
+  if (kind === 'replace') put(parent, key, value)
+  else if (kind === 'replace-equal')
+    for (const other of parts.filter((one) => one.key === key && one.value === part.value))
+      put(other.parent, key, value)
+  else if (kind === 'remove') remove(part)
+  else if (Array.isArray(parent)) parent.push(structuredClone(kind === 'add' ? value : part.value))
+  else if (kind === 'add') put(parent, name, value)
+  else {
+    remove(part)
+    put(parent, name, part.value)
+  }
+}
+
+/**
+ * A copy of JSON data with edits, such as `withEdits({ a: [1] }, edits)` → `{ a: [{ toString: 1 }] }`.
+ * @param isFixed the keys whose values stay as they are; parts within these values may still change
+ */
+export const withEdits = (
+  data: unknown,
+  edits: readonly Edit[],
+  isFixed: (key: string) => boolean = () => false,
+): unknown => {
+  const copy: unknown = JSON.parse(JSON.stringify(data))
+  for (const edit of edits)
+    applyEdit(
+      partsOf(copy).filter(({ key }) => !isFixed(key)),
+      edit,
+    )
+  return copy
+}
