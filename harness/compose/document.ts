@@ -32,6 +32,9 @@ export type Path = readonly PropertyKey[]
 /** More aliases than this are taken for an attack. */
 const MOST_ALIASES = 1000
 
+/** No compose file is nested deeper, unless an alias is inside its own anchor. */
+const MAX_DEPTH = 32
+
 export class ComposeDocument {
   /** The paths of the tags `!reset` and `!override`: what earlier files say there does not count. */
   readonly cleared: readonly Path[]
@@ -49,6 +52,7 @@ export class ComposeDocument {
       merge: true,
       customTags: (tags) => [wholeNumber, ...tags],
       prettyErrors: false,
+      logLevel: 'error',
     })
     const [first] = this.document.errors
     if (first !== undefined) {
@@ -58,8 +62,8 @@ export class ComposeDocument {
         : first.message
       throw new UsageError(`${this.placeAt(first.pos[0])}: ${messageOf(what)}`)
     }
-    this.cleared = this.removeReset()
     try {
+      this.cleared = this.removeReset()
       this.value = this.document.toJS({ maxAliasCount: MOST_ALIASES })
     } catch (error) {
       throw new UsageError(`${file}: ${messageOf(error)}`)
@@ -76,8 +80,16 @@ export class ComposeDocument {
           throw this.wrong(path, messageOf(error))
         }
       }
-      if (Array.isArray(value)) return value.map((item, at) => fill(item, [...path, at]))
       if (typeof value !== 'object' || value === null) return value
+      if (path.length === MAX_DEPTH)
+        throw this.wrong(
+          path.slice(0, 3),
+          `nested more than ${MAX_DEPTH} deep, or an alias contains itself: expected a finite value`,
+        )
+      if (Array.isArray(value)) return value.map((item, at) => fill(item, [...path, at]))
+      // JavaScript treats this key specially, so merging and validation would silently drop it.
+      if (Object.hasOwn(value, '__proto__'))
+        throw this.wrong([...path, '__proto__'], 'this name is reserved: expected another one')
       return Object.fromEntries(
         Object.entries(value).map(([key, item]) => [key, fill(item, [...path, key])]),
       )

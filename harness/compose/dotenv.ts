@@ -4,6 +4,7 @@
  * filled in, except between single quotes, from the environment, the lines above and earlier files. A dollar that
  * begins no variable stays.
  */
+import { ownValue } from '../../checkers/shared/maps.ts'
 import { messageOf } from '../errors.ts'
 import { interpolate } from './interpolate.ts'
 
@@ -13,15 +14,16 @@ type LookUp = (name: string) => string | undefined
 
 /** @param earlier the variables of earlier files @throws Error that begins with the line's number */
 export const readVariables = (text: string, around: LookUp, earlier: Values = {}): Values => {
-  const found: Record<string, string> = {}
-  const value = (name: string): string | undefined => around(name) ?? found[name] ?? earlier[name]
+  const found = new Map<string, string>()
+  const value = (name: string): string | undefined =>
+    around(name) ?? found.get(name) ?? ownValue(earlier, name)
   const fill = (raw: string): string => interpolate(raw, { value, unset: () => {}, dollar: 'kept' })
   let rest = text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n')
-  const line = (): number => text.split('\n').length - rest.split('\n').length + 1
+  const lineOf = (end: string): number => text.split('\n').length - end.split('\n').length + 1
   for (;;) {
     rest = rest.replace(/^(\s+|#[^\n]*)+/, '')
-    if (rest === '') return found
-    const at = line()
+    if (rest === '') return Object.fromEntries(found)
+    const start = rest
     try {
       const [head, name, sign] =
         /^(?:export[^\S\n]+)?([\w.[\]-]+)[^\S\n]*(?:([=:])[^\S\n]*|(?=\n|$))/.exec(rest) ?? []
@@ -29,14 +31,14 @@ export const readVariables = (text: string, around: LookUp, earlier: Values = {}
       rest = rest.slice(head!.length)
       if (sign === undefined) {
         const inherited = value(name)
-        if (inherited !== undefined) found[name] = inherited
+        if (inherited !== undefined) found.set(name, inherited)
         continue
       }
       const [length, written] = readValue(rest, fill)
       rest = rest.slice(length)
-      found[name] = written
+      found.set(name, written)
     } catch (error) {
-      throw new Error(`line ${at}: ${messageOf(error)}`)
+      throw new Error(`line ${lineOf(start)}: ${messageOf(error)}`)
     }
   }
 }
@@ -48,7 +50,9 @@ export const readRaw = (text: string, around: LookUp, earlier: Values = {}): Val
       if (line.trim() === '' || line.startsWith('#')) return []
       const at = line.indexOf('=')
       const [name, value] =
-        at < 0 ? [line, around(line) ?? earlier[line]] : [line.slice(0, at), line.slice(at + 1)]
+        at < 0
+          ? [line, around(line) ?? ownValue(earlier, line)]
+          : [line.slice(0, at), line.slice(at + 1)]
       return value === undefined ? [] : [[name, value] as const]
     }),
   )

@@ -2,7 +2,9 @@
  * The environment variables for a compose file: those of schism's own environment count first, then those of
  * `--env-file` or `.env`. The used ones are remembered, because the command that repeats a run has to set them.
  */
+
 import { readFileSync } from 'node:fs'
+import { ownValue } from '../../checkers/shared/maps.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { readVariables, type Values } from './dotenv.ts'
 
@@ -22,8 +24,8 @@ export class Environment {
   }
 
   value(name: string): string | undefined {
-    const value = this.shell[name]
-    if (value === undefined) return this.files[name]
+    const value = ownValue(this.shell, name)
+    if (value === undefined) return ownValue(this.files, name)
     this.taken.set(name, value)
     return value
   }
@@ -45,15 +47,12 @@ export class Environment {
 
   /** Reads files of variables; a later file wins. @throws UsageError that names the file and the line */
   read(paths: readonly string[], need: Need, parse = readVariables, earlier: Values = {}): Values {
-    const found: Record<string, string> = {}
+    let found: Values = {}
     for (const path of paths) {
       const text = readText(path, need)
       if (text === undefined) continue
       try {
-        Object.assign(
-          found,
-          parse(text, (name) => this.value(name), { ...earlier, ...found }),
-        )
+        found = { ...found, ...parse(text, (name) => this.value(name), { ...earlier, ...found }) }
       } catch (error) {
         throw new UsageError(`${path}: ${messageOf(error)}`)
       }

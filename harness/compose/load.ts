@@ -2,9 +2,11 @@
  * Merges compose files into one project, as `docker compose -f FILE -f FILE` does: fills in variables, resolves
  * `extends` and `include`, and puts each file over those before it. Relative paths become absolute.
  */
+
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { z } from 'zod'
+import { ownValue } from '../../checkers/shared/maps.ts'
 import { suggestion } from '../catalog.ts'
 import { findBestIssue } from '../schedule/check.ts'
 import { ComposeDocument, type Path } from './document.ts'
@@ -96,8 +98,8 @@ const putOver = (file: string, before: Sections, context: LoadContext): Sections
   )
   const included = (found.include ?? []).reduce((known, { path, ...more }) => {
     const all = path.map((one) => resolve(context.folder, one))
-    if (context.within.includes(all[0]!))
-      throw document.wrong(['include'], `${path[0]} includes itself`)
+    const again = path.find((one) => context.within.includes(resolve(context.folder, one)))
+    if (again !== undefined) throw document.wrong(['include'], `${again} includes itself`)
     const folder = resolve(context.folder, more.project_directory ?? dirname(all[0]!))
     const files = more.env_file?.map((one) => resolve(context.folder, one))
     const environment = context.environment.with(
@@ -142,25 +144,41 @@ interface Extending {
   readonly context: LoadContext
 }
 
+/** Longer chains of `extends` would overflow the stack. */
+const MAX_EXTENDS = 100
+
+const describeType = (value: unknown): string => {
+  if (value === undefined || value === null) return 'nothing'
+  if (typeof value !== 'object')
+    return `the ${typeof value === 'boolean' ? 'value' : 'number'} ${value}`
+  return Array.isArray(value) ? 'a list' : 'a map'
+}
+
 /** Merges a service over the one that it extends. */
 const extendService = (name: string, place: Extending, way: readonly string[]): Raw => {
   const { extends: base, ...own } = place.services[name]!
   if (base === undefined || base === null) return own
   const refuse = (message: string) => place.document.wrong(['services', name, 'extends'], message)
   const { service: from, file } = isRecord(base) ? base : { service: base, file: undefined }
+  if (typeof from !== 'string')
+    throw refuse(`expected the name of a service, found ${describeType(from)}`)
+  if (file !== undefined && file !== null && typeof file !== 'string')
+    throw refuse(`expected the path of a file, found ${describeType(file)}`)
   const there = typeof file === 'string' ? readOther(file, place, refuse) : place
-  if (typeof from !== 'string' || !(from in there.services))
+  if (!Object.hasOwn(there.services, from))
     throw refuse(
-      `unknown service ${JSON.stringify(from)}${suggestion(String(from), Object.keys(there.services))}`,
+      `unknown service ${JSON.stringify(from)}${suggestion(from, Object.keys(there.services))}`,
     )
   const step = `${resolve(there.file)} ${from}`
   if (way.includes(step)) throw refuse(`${from} extends itself`)
+  if (way.length === MAX_EXTENDS)
+    throw refuse(`expected a chain of at most ${MAX_EXTENDS} services`)
   const below = extendService(from, there, [...way, step])
   const cleared = place.document.cleared.reduce(without, {
     ...nothing,
     services: { [name]: below },
   })
-  return mergeParts(cleared.services[name]!, own)
+  return mergeParts(ownValue(cleared.services, name) ?? {}, own)
 }
 
 /** Reads the services of another file, whose relative paths begin in its own folder. */
@@ -181,8 +199,10 @@ const mergeSections = (before: Sections, later: Sections): Sections =>
   Object.fromEntries(
     sections.map((section) => {
       const both: Record<string, Raw> = { ...before[section] }
-      for (const [name, one] of Object.entries(later[section]))
-        both[name] = both[name] === undefined ? one : mergeParts(both[name], one)
+      for (const [name, one] of Object.entries(later[section])) {
+        const earlier = ownValue(both, name)
+        both[name] = earlier === undefined ? one : mergeParts(earlier, one)
+      }
       return [section, both]
     }),
   ) as unknown as Sections
@@ -190,7 +210,7 @@ const mergeSections = (before: Sections, later: Sections): Sections =>
 /** Removes what is at a path. */
 const without = <T extends object>(from: T, [key, ...rest]: Path): T => {
   const { [String(key)]: there, ...others } = from as Raw
-  if (there === undefined) return from
+  if (!Object.hasOwn(from, String(key))) return from
   return (
     rest.length > 0 && typeof there === 'object' && there !== null
       ? { ...from, [String(key)]: without(there, rest) }

@@ -2,13 +2,21 @@
  * Merges one compose file over another, or a service over the one that it extends, as docker compose does: maps by key,
  * lists joined, commands replaced. Parts that may be a list or a map become maps first.
  */
+import { ownValue } from '../../checkers/shared/maps.ts'
+
 export type Raw = Readonly<Record<string, unknown>>
 
 export const isRecord = (value: unknown): value is Raw =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
+type Scalar = string | number | bigint | boolean
+
+/** Only scalars are normalized. Other values stay as they are, and the schema reports them with their place. */
+const isScalarList = (value: unknown): value is readonly Scalar[] =>
+  Array.isArray(value) && value.every((item) => typeof item !== 'object')
+
 /** A list of `NAME=value` as a map. */
-export const assignmentsOf = (list: readonly unknown[]): Readonly<Record<string, string | null>> =>
+export const assignmentsOf = (list: readonly Scalar[]): Readonly<Record<string, string | null>> =>
   Object.fromEntries(
     list.map(String).map((entry) => {
       const at = entry.indexOf('=')
@@ -17,13 +25,13 @@ export const assignmentsOf = (list: readonly unknown[]): Readonly<Record<string,
   )
 
 const asAssignments = (value: unknown): unknown =>
-  Array.isArray(value) ? assignmentsOf(value) : value
+  isScalarList(value) ? assignmentsOf(value) : value
 const asList = (value: unknown): unknown =>
   typeof value === 'string' || typeof value === 'number' ? [value] : value
 const byName =
   (of: () => unknown) =>
   (value: unknown): unknown =>
-    Array.isArray(value) ? Object.fromEntries(value.map((name) => [String(name), of()])) : value
+    isScalarList(value) ? Object.fromEntries(value.map((name) => [String(name), of()])) : value
 
 /** Turns parts of a service that have several forms into one form. */
 const normalize: Readonly<Record<string, (value: unknown) => unknown>> = {
@@ -47,7 +55,10 @@ const normalize: Readonly<Record<string, (value: unknown) => unknown>> = {
 
 export const normalizeService = (service: Raw): Raw =>
   Object.fromEntries(
-    Object.entries(service).map(([key, value]) => [key, normalize[key]?.(value) ?? value]),
+    Object.entries(service).map(([key, value]) => [
+      key,
+      ownValue(normalize, key)?.(value) ?? value,
+    ]),
   )
 
 /** Parts that are replaced, not merged. */
@@ -61,7 +72,7 @@ const placed = new Set(['volumes', 'configs', 'secrets', 'devices'])
 export const mergeParts = (before: Raw, later: Raw, within = ''): Raw => {
   const both: Record<string, unknown> = { ...before }
   for (const [key, value] of Object.entries(later)) {
-    const [there, path] = [both[key], `${within}${key}`]
+    const [there, path] = [ownValue(both, key), `${within}${key}`]
     if (there === undefined || there === null || replaced.has(path)) both[key] = value
     // A key without a value changes nothing.
     else if (value === null) continue
@@ -82,8 +93,9 @@ const joinByTarget = (
 ]
 
 /** The path of a mount, a config or a secret in the container. */
-const targetOf = (entry: unknown): string => {
-  if (isRecord(entry)) return String(entry.target ?? entry.source)
-  const [first = '', second] = String(entry).split(':')
+const targetOf = (entry: unknown): unknown => {
+  if (isRecord(entry)) return entry.target ?? entry.source
+  if (typeof entry !== 'string') return entry
+  const [first = '', second] = entry.split(':')
   return second ?? first
 }

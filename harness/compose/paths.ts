@@ -14,7 +14,7 @@ const absolute = (folder: string, path: string): string =>
 export const withAbsolutePaths = (service: Raw, folder: string): Raw => {
   const at = (path: unknown): unknown => (typeof path === 'string' ? absolute(folder, path) : path)
   const { build, env_file: files, volumes } = service
-  const isHere = isRecord(build) && !isRemote(String(build.context ?? '.'))
+  const isHere = isRecord(build) && !(typeof build.context === 'string' && isRemote(build.context))
   return {
     ...service,
     ...(isHere ? { build: { ...build, context: at(build.context ?? '.') } } : {}),
@@ -33,7 +33,8 @@ export const withAbsolutePaths = (service: Raw, folder: string): Raw => {
 const mountOf = (volume: unknown, at: (path: unknown) => unknown): unknown => {
   if (isRecord(volume))
     return volume.type === 'bind' ? { ...volume, source: at(volume.source) } : volume
-  const [from = '', ...rest] = String(volume).split(':')
+  if (typeof volume !== 'string') return volume
+  const [from = '', ...rest] = volume.split(':')
   return /^[./~]/.test(from) && rest.length > 0 ? [at(from), ...rest].join(':') : volume
 }
 

@@ -1,6 +1,8 @@
 /** A project of compose files. Its services are checked when they are first used. */
+
 import { basename, dirname, join, resolve } from 'node:path'
 import type { z } from 'zod'
+import { ownValue } from '../../checkers/shared/maps.ts'
 import type { UsageError } from '../errors.ts'
 import { findBestIssue } from '../schedule/check.ts'
 import type { ComposeDocument, Path } from './document.ts'
@@ -95,13 +97,13 @@ export class ComposeFile {
 
   /** A network's description, which is empty if the file has none. */
   network(name: string): Network {
-    const raw = this.sections.networks[name] ?? {}
+    const raw = ownValue(this.sections.networks, name) ?? {}
     return this.parsed(networkSchema, raw, ['networks', name])
   }
 
   /** The source of a config or a secret; undefined if there is none of that name. */
   source(kind: 'configs' | 'secrets', name: string): Source | undefined {
-    const raw = this.sections[kind][name]
+    const raw = ownValue(this.sections[kind], name)
     return raw === undefined ? undefined : this.parsed(sourceSchema, raw, [kind, name])
   }
 
@@ -116,7 +118,7 @@ export class ComposeFile {
       services.some((service) => {
         const { networks = {}, volumes = [] } = this.service(service)
         return kind === 'networks'
-          ? name in networks
+          ? Object.hasOwn(networks, name)
           : volumes.some((one) => sourceOf(one) === name)
       })
     for (const [kind, part] of [

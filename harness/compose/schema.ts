@@ -2,8 +2,10 @@
  * What schism takes from a compose file. Of the several forms that the Compose specification allows, each part gets
  * one.
  */
+
 import { split } from 'shlex'
 import { z } from 'zod'
+import { messageOf } from '../errors.ts'
 import { assignmentsOf } from './merge.ts'
 
 const scalar = z.union([z.string(), z.number(), z.bigint(), z.boolean()], {
@@ -30,13 +32,19 @@ const oneOrMore = z
 /** The text before the first unquoted `;`, `&`, `|`, `<` or `>`, where docker compose ends a command. */
 const plainPart = /^(?:[^\\'";&|<>]|\\[\s\S]|'[^']*'|"(?:[^"\\]|\\[\s\S])*")*/
 
+const splitCommand = (line: string, context: z.RefinementCtx): string[] => {
+  try {
+    return split(plainPart.exec(line)![0])
+  } catch (error) {
+    context.addIssue(`expected a shell command: ${messageOf(error)}`)
+    return []
+  }
+}
+
 /** A list, or text that is split like a shell command. */
-const command = z.union(
-  [z.string().transform((line) => split(plainPart.exec(line)![0])), z.array(text)],
-  {
-    error: 'expected text or a list of words',
-  },
-)
+const command = z.union([z.string().transform(splitCommand), z.array(text)], {
+  error: 'expected text or a list of words',
+})
 
 /** `NAME: value`, or a list of `NAME=value`. Missing values come from schism's environment. */
 const assignments = z
@@ -142,6 +150,9 @@ const networks = z.record(
 
 const whole = z.coerce.number().int()
 
+/** As many as `--nodes` allows for one service. */
+const replicas = whole.min(0).max(99)
+
 const limit = z.union([
   whole.transform((both) => ({ soft: both, hard: both })),
   z.object({ soft: whole, hard: whole }),
@@ -180,8 +191,8 @@ export const serviceSchema = z.object({
   links: optional(z.array(z.string())),
   depends_on: optional(dependencies),
   healthcheck: optional(z.object({ test: optional(healthTest), disable: optional(flag) })),
-  deploy: optional(z.object({ replicas: optional(whole.min(0)) })),
-  scale: optional(whole.min(0)),
+  deploy: optional(z.object({ replicas: optional(replicas) })),
+  scale: optional(replicas),
   stop_signal: optional(z.string()),
   cap_add: optional(z.array(z.string())),
   cap_drop: optional(z.array(z.string())),

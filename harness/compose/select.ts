@@ -25,7 +25,7 @@ export const selectServices = (
   const beside = matchServices(file, helpers)
   const needed = new Set([...tested, ...beside])
   for (const name of needed) for (const other of neededBy(file, name)) needed.add(other)
-  for (const name of needed) refuseCycle(file, [name])
+  for (const name of needed) refuseCycle(file, [name], new Set())
   const rest = file.names.filter((name) => !needed.has(name))
   if (rest.length > 0)
     file.remark(
@@ -84,16 +84,20 @@ const neededBy = (file: ComposeFile, name: string): readonly string[] => {
   })
 }
 
-/** @throws UsageError if services wait for each other */
-const refuseCycle = (file: ComposeFile, way: readonly string[]): void => {
+/**
+ * @param visited the services that were searched already; the number of ways through them may be exponential
+ * @throws UsageError if the first service of the way waits for itself
+ */
+const refuseCycle = (file: ComposeFile, way: readonly string[], visited: Set<string>): void => {
   const last = way.at(-1)!
+  visited.add(last)
   for (const other of neededBy(file, last)) {
     if (other === way[0])
       throw file.wrong(
         ['services', last, 'depends_on'],
         `${other} depends on itself: ${[...way, other].join(' -> ')}`,
       )
-    if (!way.includes(other)) refuseCycle(file, [...way, other])
+    if (!visited.has(other)) refuseCycle(file, [...way, other], visited)
   }
 }
 

@@ -1,6 +1,6 @@
 /** Translates a service of a compose file into the settings of its containers. */
 
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import parseBytes from 'bytes'
 import { defined } from '../../results/defined.ts'
@@ -13,6 +13,7 @@ import type {
   OwnedText,
   StartsAfter,
 } from '../plugin/container.ts'
+import { readText } from './environment.ts'
 import { isRemote } from './paths.ts'
 import type { ComposeFile } from './read.ts'
 import type { Service } from './schema.ts'
@@ -74,6 +75,8 @@ export const healthOf = ({ healthcheck }: Service): readonly string[] | undefine
   return kind === 'CMD' ? words : [kind!, ...words]
 }
 
+const MAX_PORT = 65_535
+
 /** The TCP ports that a service names, published or not. */
 export const portsOf = (file: ComposeFile, name: string): readonly number[] => {
   const { ports = [], expose = [] } = file.service(name)
@@ -85,14 +88,14 @@ export const portsOf = (file: ComposeFile, name: string): readonly number[] => {
     const entry = typeof port === 'string' ? port : `${port.target}/${port.protocol ?? 'tcp'}`
     const [, first, last, protocol] =
       /(?:^|:)(\d+)(?:-(\d+))?(?:\/(tcp|udp|sctp))?$/.exec(entry) ?? []
-    if (first === undefined)
+    const [from, to] = [Number(first), Number(last ?? first)]
+    if (first === undefined || from > to || to > MAX_PORT)
       throw file.wrong(
         ['services', name, key, at],
         `${JSON.stringify(entry)}: expected a port such as 6379 or 8080:80`,
       )
     if (protocol !== undefined && protocol !== 'tcp') return []
-    const from = Number(first)
-    return Array.from({ length: Number(last ?? first) - from + 1 }, (_, n) => from + n)
+    return Array.from({ length: to - from + 1 }, (_, n) => from + n)
   })
   return [...new Set(numbers)]
 }
@@ -216,6 +219,6 @@ const buildSecretsOf = (file: ComposeFile, name: string): Readonly<Record<string
   Object.fromEntries(
     (file.service(name).build?.secrets ?? []).map(({ source, target = source }) => {
       const found = sourceOf(file, name, { kind: 'secrets', source })
-      return [target, 'path' in found ? readFileSync(found.path, 'utf8') : found.text]
+      return [target, 'path' in found ? readText(found.path, 'required')! : found.text]
     }),
   )

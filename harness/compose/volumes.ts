@@ -3,7 +3,9 @@
  * that disk faults affect one node. Volumes of several services are shared. Folders that the file binds for writing are
  * copied in: a test must not change the user's files.
  */
-import { statSync } from 'node:fs'
+
+import { type Stats, statSync } from 'node:fs'
+import { messageOf } from '../errors.ts'
 import type { BindMount, Copy, VolumeMount } from '../plugin/container.ts'
 import type { ComposeFile } from './read.ts'
 import { replicasOf } from './select.ts'
@@ -69,12 +71,24 @@ const provide = (file: ComposeFile, mount: Mount, place: Place): Provided => {
     return from !== undefined && isShared(file, from, place)
       ? { shared: { name: from, to } }
       : { own: to }
-  const found = statSync(from!, { throwIfNoEntry: false })
+  const found = findSource(file, from!, place)
   if (found === undefined) return { own: to }
   // Such as the engine's socket, with which a node could affect the machine.
   if (!found.isDirectory() && !found.isFile()) return {}
   if (readOnly) return { bind: { from: from!, to } }
   return { ...(found.isDirectory() ? { own: to } : {}), copy: { from: from!, to } }
+}
+
+/** The local file or folder of a bind mount; undefined if it does not exist. */
+const findSource = (file: ComposeFile, path: string, { service }: Place): Stats | undefined => {
+  try {
+    return statSync(path, { throwIfNoEntry: false })
+  } catch (error) {
+    throw file.wrong(
+      ['services', service, 'volumes'],
+      `expected a file or folder to mount: ${messageOf(error)}`,
+    )
+  }
 }
 
 /** Remarks on what differs from the file's volumes. */

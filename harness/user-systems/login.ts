@@ -1,5 +1,7 @@
 /** Reads from a container's command and variables how clients log in. */
+
 import { split } from 'shlex'
+import { ownValue } from '../../checkers/shared/maps.ts'
 import { interpolate } from '../compose/interpolate.ts'
 import type { Target } from '../plugin/protocol.ts'
 
@@ -10,7 +12,7 @@ export const wordsIn = (argv: readonly string[], environment: Values): readonly 
   argv.flatMap((word) => {
     if (!/\s/.test(word)) return [word]
     try {
-      const value = (name: string): string | undefined => environment[name]
+      const value = (name: string): string | undefined => ownValue(environment, name)
       return split(word).map((one) => interpolate(one, { value, unset: () => {} }))
     } catch {
       // The script uses more of the shell's syntax.
