@@ -6,7 +6,9 @@
 
 import { canonical } from '../../checkers/model.ts'
 import { fieldNames } from '../../checkers/shared/key-names.ts'
+import { makeConvertible } from './convertible.ts'
 import { parseNumber } from './edn-numbers.ts'
+import { characters, escapes, words } from './edn-words.ts'
 import { excerpt } from './format.ts'
 import type { FormatError } from './format-error.ts'
 import { byte, EXACT, TextCache } from './scan.ts'
@@ -17,6 +19,8 @@ export const INCOMPLETE = new Error('the form goes on')
 
 /** Deepest nesting of a form. */
 const DEEPEST = 256
+/** Deepest nesting of keys in keys. Each level escapes the name of the inner key again, which doubles its length. */
+const DEEPEST_KEY = 8
 
 const NEWLINE = 10
 const QUOTE = byte('"')
@@ -46,33 +50,6 @@ const space = table(' \t\n\r\f\v,')
 const delimiter = table(' \t\n\r\f\v,"()[]{};\u0000')
 const digit = table('0123456789')
 
-const words = new Map<string, unknown>([
-  ['nil', null],
-  ['true', true],
-  ['false', false],
-  // Before version 1.9 Clojure printed these without a mark.
-  ['NaN', '##NaN'],
-  ['Infinity', '##Inf'],
-  ['-Infinity', '##-Inf'],
-])
-const characters = new Map([
-  ['newline', '\n'],
-  ['space', ' '],
-  ['tab', '\t'],
-  ['return', '\r'],
-  ['formfeed', '\f'],
-  ['backspace', '\b'],
-])
-const escapes = new Map([
-  ['n', '\n'],
-  ['t', '\t'],
-  ['r', '\r'],
-  ['f', '\f'],
-  ['b', '\b'],
-  ['"', '"'],
-  ['\\', '\\'],
-])
-
 export class EdnParser {
   /** Where it reads on. */
   at = 0
@@ -81,6 +58,7 @@ export class EdnParser {
   private bytes: Buffer = Buffer.alloc(1)
   private end = 0
   private depth = 0
+  private keyDepth = 0
   /** Within a tag or an error any word is a value: names of classes and functions. */
   private lenient = 0
   private readonly names = new TextCache()
@@ -93,6 +71,7 @@ export class EdnParser {
     this.at = source.at
     this.end = source.end
     this.depth = 0
+    this.keyDepth = 0
     this.lenient = 0
     this.lines = false
   }
@@ -123,8 +102,20 @@ export class EdnParser {
       this.at++
       return undefined
     }
-    const name = this.bytes[this.at] === COLON ? this.keyword() : fieldNames.of(this.value())
+    const name = this.bytes[this.at] === COLON ? this.keyword() : this.key()
     if (this.nextByte() === CLOSE_MAP) throw this.unexpected(this.at, 'a value behind its key')
+    return name
+  }
+
+  /** The name of a key that is no keyword. */
+  private key(): string {
+    if (++this.keyDepth > DEEPEST_KEY)
+      throw this.source.error(
+        this.at,
+        `keys nested more than ${DEEPEST_KEY} deep: expected fewer levels`,
+      )
+    const name = fieldNames.of(this.value())
+    this.keyDepth--
     return name
   }
 
@@ -163,8 +154,7 @@ export class EdnParser {
       case BACKSLASH:
         return this.character()
       case CARET:
-        this.meta()
-        return this.value()
+        return this.valueBehindMeta()
       case MINUS:
       case PLUS:
         if (digit[this.followingByte()!] === 1) return this.number()
@@ -227,7 +217,7 @@ export class EdnParser {
     }
     this.depth--
     const object = Object.fromEntries(entries)
-    if (Object.keys(object).length === entries.length) return object
+    if (Object.keys(object).length === entries.length) return makeConvertible(object)
     throw this.unexpected(start, 'every key once')
   }
 
@@ -246,7 +236,7 @@ export class EdnParser {
         return this.token()
       case CARET:
         this.at++
-        return this.value()
+        return this.valueBehindMeta()
       case COLON: {
         this.at++
         const name = this.keyword()
@@ -268,6 +258,14 @@ export class EdnParser {
   private meta(): void {
     this.at++
     this.skipValue()
+  }
+
+  private valueBehindMeta(): unknown {
+    this.enter()
+    this.meta()
+    const value = this.value()
+    this.depth--
+    return value
   }
 
   private keyword(): string {

@@ -49,6 +49,40 @@ INFO [2018-07-04 12:34:56,789] jepsen worker 0 - jepsen.util 0\t:invoke\t:cas\t[
   'porcupine-kv': head('kv', 8),
 }
 
+describe('deep nesting', () => {
+  const deep = '['.repeat(50_000) + ']'.repeat(50_000)
+  const ednWith = (value: string): string => `{:type :invoke, :process 0, :f :w, :value ${value}}\n`
+  const jsonWith = (field: string, value: string): string =>
+    `{"type":"invoke","process":0,"f":"w","${field}":${value}}`
+
+  test.each(['type', 'process', 'f', 'time', 'key', 'value', 'node', 'error'])(
+    'is refused in the JSON field %s',
+    (field) => {
+      // The large number comes first, because the search for such numbers must not end the check of the depth.
+      const event = jsonWith(field, `[1e17,${deep}]`)
+      for (const text of [`${event}\n`, `[${event}]`])
+        expect(() => readHistoryFrom(text, 'h')).toThrow(/^h:1:.* nested more than 256 deep/)
+    },
+  )
+
+  test.each([
+    ['metadata', `${'^:a '.repeat(50_000)}1`],
+    ['old metadata', `${'#^:a '.repeat(50_000)}1`],
+    ['keys in keys', `${'{'.repeat(24)}"a"${' 1}'.repeat(24)}`],
+  ])('is refused in EDN: %s', (_, value) => {
+    expect(() => readHistoryFrom(ednWith(value), 'h')).toThrow(/^h:1:\d+: .*nested more than/)
+  })
+})
+
+test.each([
+  ['JSON', '{"type":"invoke","process":0,"f":"w","value":[{"toString":1}]}\n'],
+  ['EDN', '{:type :invoke, :process 0, :f :w, :value [{:toString 1}]}\n'],
+])('an object in %s keeps its field toString, and still converts to text', (_, text) => {
+  const { value } = readHistoryFrom(text, 'h').history.event(0)
+  expect(JSON.stringify(value)).toBe('[{"toString":1}]')
+  expect(String(value)).toBe(String({}))
+})
+
 describe.each(Object.entries(samples))('a mutated history in the format %s', (format, text) => {
   const name = format as FormatName
   const bytes = Buffer.from(text)

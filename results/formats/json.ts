@@ -6,7 +6,7 @@
 import type { Format, RawEvent, Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { eventOf, type Fields, fields } from './jepsen.ts'
-import { refuseRoundedNumbers } from './rounded-numbers.ts'
+import { refuseDeepFields, refuseRoundedNumbers } from './rounded-numbers.ts'
 import { byte } from './scan.ts'
 import type { Source } from './source.ts'
 
@@ -111,6 +111,7 @@ const objectOf = (
   try {
     const map = JSON.parse(text) as Record<string, unknown>
     refuseRoundedNumbers([map.key, map.value, map.error], text)
+    refuseDeepFields(map)
     const unknownFields = Object.keys(map).filter((name) => !fields.has(name))
     return { event: eventOf(withoutColons(map)), unknownFields }
   } catch (error) {

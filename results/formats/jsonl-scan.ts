@@ -22,12 +22,8 @@ const word = (text: string): Uint8Array => new TextEncoder().encode(text)
 const NULL = word('null')
 const TRUE = word('true')
 const FALSE = word('false')
-const types: Readonly<Record<string, OpType>> = {
-  invoke: 'invoke',
-  ok: 'ok',
-  fail: 'fail',
-  info: 'info',
-}
+const isType = (type: unknown): type is OpType =>
+  type === 'invoke' || type === 'ok' || type === 'fail' || type === 'info'
 
 export class JsonScan extends EventDraft {
   /** Behind the last object and its line end. */
@@ -63,7 +59,7 @@ export class JsonScan extends EventDraft {
       }
       case 'type': {
         const type = this.type === undefined ? this.any(bytes, 0) : UNKNOWN
-        this.type = typeof type === 'string' ? types[type] : undefined
+        this.type = isType(type) ? type : undefined
         return this.type !== undefined
       }
       case 'process': {

@@ -5,10 +5,10 @@
 
 import { excerpt, type Format, type RawEvent, type Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
-import { eventOf, fields } from './jepsen.ts'
+import { eventOf, type Fields, fields } from './jepsen.ts'
 import { JsonScan } from './jsonl-scan.ts'
 import { readLines } from './lines.ts'
-import { refuseRoundedNumbers } from './rounded-numbers.ts'
+import { refuseDeepFields, refuseRoundedNumbers } from './rounded-numbers.ts'
 import type { Source } from './source.ts'
 
 export const jsonl: Format = {
@@ -39,8 +39,10 @@ const slow = (line: string, source: Source, sink: Sink): RawEvent | undefined =>
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
     throw new FormatError(`found ${excerpt(line)}: expected one JSON object`)
-  const event = eventOf(parsed)
-  refuseRoundedNumbers([event.key, event.value], line)
+  const map: Fields = parsed
+  refuseRoundedNumbers([map.key, map.value], line)
+  refuseDeepFields(map)
+  const event = eventOf(map)
   for (const field in parsed) if (!fields.has(field)) sink.unknownField(field, source.line)
   return event
 }

@@ -1,8 +1,11 @@
 /**
- * Numbers that JSON keeps and JavaScript does not: beyond 2^53 two different numbers may be read as equal,
- * and a verdict on them would be wrong.
+ * What JSON allows and checkers cannot take. Beyond 2^53 two different numbers may be read as equal, and a verdict on
+ * them would be wrong. Deep nesting overflows the stack.
  */
+import { makeConvertible } from './convertible.ts'
+import { short } from './format.ts'
 import { FormatError } from './format-error.ts'
+import type { Fields } from './jepsen.ts'
 
 /** Deepest nesting of a value. */
 const DEEPEST = 256
@@ -13,28 +16,48 @@ const DEEPEST = 256
  * @throws FormatError when a number was rounded, or a value is nested too deeply
  */
 export const refuseRoundedNumbers = <T>(values: T, text: string): T => {
-  if (largeIn(values, 0))
+  if (inspect(values, 0))
     for (const [number, whole, fraction] of text.replaceAll(STRING, '""').matchAll(LARGE))
-      if (
-        String(Number(whole)) !== whole ||
-        (Number(fraction ?? 0) > 0 && largeIn(Number(whole), 0))
-      )
+      if (String(Number(whole)) !== whole || (Number(fraction ?? 0) > 0 && isLarge(Number(whole))))
         throw new FormatError(
-          `the number ${number} is beyond 2^53, where numbers are not kept apart: expected a string`,
+          `the number ${short(number)} is beyond 2^53, where numbers are not kept apart: expected a string`,
         )
   return values
 }
 
+/** For JSON files that recursive code reads, such as a schema. @throws FormatError when a value is nested too deeply */
+export const refuseDeepNesting = <T>(value: T): T => {
+  inspect(value, 0)
+  return value
+}
+
+/** Checks the fields of an event other than its key and its value. @throws FormatError when one is nested too deeply */
+export const refuseDeepFields = (map: Fields): void => {
+  inspect(
+    [map.index, map.time, map.type, map.process, map.f, map.node, map.error, map.exception],
+    0,
+  )
+}
+
 /** Digits that may be more than a number holds, and those behind the point. */
 const LARGE = /(?<![\d.])(\d{16,})(?:\.(\d+))?(?![\d.eE])/g
-const STRING = /"(?:[^"\\]|\\.)*"/g
+const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g
 
-/** Whether there is a number which may have been rounded. */
-const largeIn = (value: unknown, depth: number): boolean => {
-  if (typeof value === 'number') return Math.abs(value) > Number.MAX_SAFE_INTEGER
+const isLarge = (number: number): boolean => Math.abs(number) > Number.MAX_SAFE_INTEGER
+
+/** Visits all parts of a value and makes its objects convertible. Returns whether a number may have been rounded. */
+const inspect = (value: unknown, depth: number): boolean => {
+  if (typeof value === 'number') {
+    if (Number.isFinite(value)) return isLarge(value)
+    throw new FormatError(`found a number beyond ${Number.MAX_VALUE}: expected a string`)
+  }
   if (typeof value !== 'object' || value === null) return false
   if (depth === DEEPEST)
-    throw new FormatError(`nested more than ${DEEPEST} deep: expected an event`)
-  const parts: readonly unknown[] = Array.isArray(value) ? value : Object.values(value)
-  return parts.some((part) => largeIn(part, depth + 1))
+    throw new FormatError(`nested more than ${DEEPEST} deep: expected fewer levels`)
+  const parts: readonly unknown[] = Array.isArray(value)
+    ? value
+    : Object.values(makeConvertible(value))
+  let hasLarge = false
+  for (const part of parts) if (inspect(part, depth + 1)) hasLarge = true
+  return hasLarge
 }
