@@ -3,9 +3,12 @@
  * plan has the commands, so there is nothing to search for. O(n).
  * - `unexpected-answer`: a command was answered otherwise.
  */
+
 import type { Anomaly, Checker, CheckerPlugin } from './checker.ts'
+import type { HistoryEvent } from './history/history.ts'
 import { NotInModel } from './model.ts'
 import { defineChecker, makeVerdict } from './shared/define-checker.ts'
+import { ownValue } from './shared/maps.ts'
 
 interface Value {
   readonly send: unknown
@@ -21,13 +24,13 @@ export const commands: Checker = defineChecker('commands', (history, meter) => {
     meter.step()
     if (invoke.f !== 'command')
       throw new NotInModel(`operation ${invoke.index}: f ${invoke.f}: expected command`)
-    if ((invoke.value as Value).expect === undefined) continue
+    if (readCommand(invoke).expect === undefined) continue
     if (outcome !== 'ok') {
       unanswered++
       continue
     }
     compared++
-    const { send, answer, expect } = completion!.value as Value
+    const { send, answer, expect } = readCommand(completion!)
     const difference = findDifference(answer, expect)
     if (difference !== undefined) wrong.push(describe(invoke.index, send, difference))
   }
@@ -40,6 +43,11 @@ export const commands: Checker = defineChecker('commands', (history, meter) => {
     compared === 0 ? 'no command has an expected answer' : undefined,
   )
 })
+
+const readCommand = ({ index, value }: HistoryEvent): Value => {
+  if (typeof value === 'object' && value !== null) return value as Value
+  throw new NotInModel(`event ${index}: value ${format(value)}: expected {send, expect, answer}`)
+}
 
 interface Difference {
   /** Where it is: `answer.state.messages`, `answer[0]`. */
@@ -62,7 +70,7 @@ export const findDifference = (
   if (!isObject || !hasKind || !isWhole)
     return !isObject && found === expected ? undefined : { place, found, expected }
   for (const [name, one] of Object.entries(expected)) {
-    const part = (found as Readonly<Record<string, unknown>>)[name]
+    const part = ownValue(found as Readonly<Record<string, unknown>>, name)
     const at = Array.isArray(expected) ? `[${name}]` : `.${name}`
     const difference = findDifference(part, one, place + at)
     if (difference !== undefined) return difference

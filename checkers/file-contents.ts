@@ -95,12 +95,15 @@ const checkOrigins = (
   }
 }
 
-const listMutationsByCell = ({ updates, meter }: File) => {
+const listMutationsByCell = ({ reads, updates, meter }: File) => {
+  const length = reads.reduce((max, { value }) => Math.max(max, value.length), 0)
   const byCell = new Map<number, Step<Mutation>[]>()
   for (const one of updates) {
     const { offset, size } = one.value
     if (offset === undefined || one.outcome === 'fail') continue
-    for (let cell = offset; cell < offset + size; cell++) {
+    // All cells outside of every read are equally empty, so one on each side stands for the others.
+    const end = Math.min(offset + size, Math.max(offset, length) + 1)
+    for (let cell = offset; cell < end; cell = Math.max(0, cell + 1)) {
       meter.step()
       meter.bytes += 50
       appendTo(byCell, cell, one)

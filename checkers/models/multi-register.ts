@@ -3,6 +3,7 @@
  * operation is a list of `["r", "x", null]` and `["w", "x", 2]` (or `read`, `write`); it completes with the
  * same list, in which the reads have their results. Null is a register that was never written.
  */
+
 import { type CanonicalMap, CanonicalMaps, empty } from '../collections/canonical-maps.ts'
 import {
   type Model,
@@ -14,6 +15,7 @@ import {
   show,
   tag,
 } from '../model.ts'
+import { ownValue } from '../shared/maps.ts'
 
 export interface MultiRegisterOp {
   /** What the registers held before the transaction. */
@@ -102,7 +104,7 @@ const readAccesses = (value: unknown): Access[] => {
   if (!Array.isArray(value))
     throw new NotInModel(`txn of ${JSON.stringify(value)}: expected a list of reads and writes`)
   return value.map((access: unknown) => {
-    const kind = Array.isArray(access) ? kinds[String(access[0])] : undefined
+    const kind = Array.isArray(access) ? ownValue(kinds, String(access[0])) : undefined
     if (kind === undefined)
       throw new NotInModel(`${JSON.stringify(access)}: expected ["r", register, value] or ["w", …]`)
     const [, register, written] = access as readonly unknown[]

@@ -5,6 +5,7 @@
  * The columns hold what the model `cas-register` reads. A compare-and-set that failed and told what it saw is a
  * read. Operations that did not happen, and reads without an answer, are left out.
  */
+
 import {
   FAIL,
   type History,
@@ -17,6 +18,7 @@ import {
 } from '../history/history.ts'
 import { NEVER } from '../linearizable/part.ts'
 import { NotInModel, type RegisterSettings } from '../model.ts'
+import { ownValue } from '../shared/maps.ts'
 import { Versions } from './versions.ts'
 
 /** The operations that count, numbered in the order of their invocations; one entry each a column. */
@@ -64,7 +66,7 @@ export const keyName = ({ history }: Registers, key: number): Key | undefined =>
 export const registers = (history: History, settings: RegisterSettings): Registers => {
   const { length, columns } = history
   const { type, partner, process, value } = columns
-  const kinds = Uint8Array.from(history.fs, (f) => kindOf[f] ?? OTHER)
+  const kinds = Uint8Array.from(history.fs, (f) => ownValue(kindOf, f) ?? OTHER)
   const versions = initialVersions(history, settings)
   // The loop below is the hot one: columns in local names, one object at the end.
   const start = new Int32Array(length)

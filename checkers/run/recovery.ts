@@ -30,7 +30,7 @@ export const recovery: Checker = (history) => {
   const begunAt = findPhase(history, 'recovery')
   if (begunAt === undefined)
     return { valid: 'unknown', code: 'incomplete-run', reason: 'the run ended before the recovery' }
-  const [probe] = findObservations(history, 'probe')
+  const probe = findObservations(history, 'probe').find(hasCounts)
   const [unready] = findObservations(history, 'unrecovered')
   if (unready !== undefined) return judgeUnready(history, unready, probe)
   const last = findLastAnswer(history)
@@ -39,6 +39,10 @@ export const recovery: Checker = (history) => {
     ? { valid: true }
     : notRecovered('nothing shows that the system answered after the last heal')
 }
+
+/** A damaged history may have a probe without counts, which proves nothing. */
+const hasCounts = ({ nodes }: Probe): boolean =>
+  nodes instanceof Object && Object.values(nodes).every((node) => Number.isInteger(node?.attempts))
 
 const notRecovered = (reason: string): Verdict => ({
   valid: 'unknown',

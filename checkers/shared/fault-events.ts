@@ -204,7 +204,7 @@ export const readEpisodes = (history: History): readonly Episode[] => {
     if (draft === undefined) continue
     if (event.error !== undefined) draft.error = event.error
     if (record.phase === 'injected') {
-      draft.targets = record.targets
+      draft.targets = Array.isArray(record.targets) ? record.targets : []
       draft.done = record.done
       draft.installMs = record.installMs
       draft.evidence = record.evidence

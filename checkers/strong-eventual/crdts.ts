@@ -5,7 +5,7 @@
 import { canonical, type Primitive, primitive, show } from '../model.ts'
 import { compareNumbers } from '../shared/exact-numbers.ts'
 import { fieldsOf } from '../shared/key-names.ts'
-import { appendTo } from '../shared/maps.ts'
+import { appendTo, ownValue } from '../shared/maps.ts'
 
 /** An update with the fields of its invocation and completion. */
 export interface Update {
@@ -164,7 +164,7 @@ const isAllowed = (state: unknown, winners: Winners): boolean => {
       return some.some(({ f, fields }) =>
         f === 'remove' || field === undefined
           ? f === 'remove' && field === undefined
-          : canonical(map[field]) === canonical(fields.value),
+          : canonical(ownValue(map, field)) === canonical(fields.value),
       )
     })
   )

@@ -3,12 +3,14 @@
  * one for each micro-operation. The micro-operations of a transaction are a range: those of its completion if it
  * is ok, else those of its invocation, whose reads tell nothing.
  */
+
 import { NULL_CODE } from '../history/elements.ts'
 import { type History, INFO, INVOKE, type Key, NEMESIS, NONE, OK } from '../history/history.ts'
 import { type MicroOperations, SCALAR } from '../history/micro-operations.ts'
 import { TRANSACTION } from '../history/values.ts'
 import { NotInModel } from '../model.ts'
 import { unexpectedOperation } from '../shared/define-checker.ts'
+import { ownValue } from '../shared/maps.ts'
 import { indicesWhere } from '../shared/sorting.ts'
 import { type Beginning, beginningOf, type DataType, type Initials } from './initial.ts'
 
@@ -123,7 +125,7 @@ class Reading {
     this.names = history.columns.value.transactions
     this.written = type === 'list-append' ? APPEND : WRITE
     this.beginning = beginningOf(this.names, type, initials)
-    const kindOf = Uint8Array.from(fs, (name) => kinds[name] ?? OTHER)
+    const kindOf = Uint8Array.from(fs, (name) => ownValue(kinds, name) ?? OTHER)
     this.kind = new Uint8Array(used)
     for (let at = 0; at < used; at++) this.kind[at] = kindOf[f[at]!]!
     this.owner = new Int32Array(used).fill(NONE)
