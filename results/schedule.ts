@@ -81,7 +81,10 @@ const plannedCall = z.strictObject({
   thread: z.number().int().nonnegative(),
   f: z.string(),
   key: z.union([z.string(), z.number()]).exactOptional(),
-  value: json,
+  // Such a field hides the method, so clients and checkers could not turn the value into text.
+  value: json.refine((value) => !JSON.stringify(value).includes('"toString":'), {
+    error: 'found a field "toString": expected another name',
+  }),
 })
 export type PlannedCall = z.infer<typeof plannedCall>
 

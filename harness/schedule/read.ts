@@ -2,7 +2,9 @@
  * Reads a schedule from a file: handwritten, a finding's `plan.json`, a run's `run.json` (as planned) or its
  * `executed.json` (as executed, with the actual nodes and times).
  */
+
 import { readFileSync } from 'node:fs'
+import { refuseDeepNesting } from '../../results/formats/rounded-numbers.ts'
 import { executedSchedule, replayOf, type Schedule, schedule } from '../../results/schedule.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { checkSchedule, formatFirstIssue, type ScheduleContext } from './check.ts'
@@ -41,8 +43,9 @@ export const readJson = (file: string): unknown => {
     throw new UsageError(`${file}: cannot be read: ${messageOf(error)}`)
   }
   try {
-    return JSON.parse(text)
+    return refuseDeepNesting(JSON.parse(text) as unknown)
   } catch (error) {
-    throw new UsageError(`${file}: not JSON: ${messageOf(error)}`)
+    const what = error instanceof SyntaxError ? 'not JSON: ' : ''
+    throw new UsageError(`${file}: ${what}${messageOf(error)}`)
   }
 }

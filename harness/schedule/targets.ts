@@ -142,7 +142,7 @@ export const unknownTargets = (
   const word = typeof wanted === 'string' ? wanted : wanted.role
   if (members.some(({ role }) => role === word)) return []
   if (needsLeader(word)) return hasPrimaries ? [] : [word]
-  return typeof wanted === 'string' && word in targetWords ? [] : [word]
+  return typeof wanted === 'string' && Object.hasOwn(targetWords, word) ? [] : [word]
 }
 
 const needsLeader = (word: string): boolean => ['primary', 'leader', 'followers'].includes(word)

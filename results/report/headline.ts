@@ -2,6 +2,7 @@
  * The verdict in one sentence: what the system violated, and what its vendor promises. Common anomalies have a
  * sentence of their own; any other is named as the literature names it, with the checker's summary.
  */
+import { ownValue } from '../../checkers/shared/maps.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
 import { type Findings, hasProgramFailed, knowsFaults, neverStarted, subject } from './findings.ts'
 import { count, counted, line, listed } from './text.ts'
@@ -125,7 +126,7 @@ const describeViolation = (findings: Findings): string => {
   const misbehaviour = misbehaviours.get(anomaly.type)
   if (misbehaviour !== undefined)
     return `${system} ${misbehaviour}: ${line(anomaly.summary)}${more}`
-  const describe = findSubject(anomaly) && anomalySentences[anomaly.type]
+  const describe = findSubject(anomaly) && ownValue(anomalySentences, anomaly.type)
   const sentence = describe?.(anomaly, findings)
   return `${system} ${sentence ?? `shows ${line(anomaly.type, 60)}: ${line(anomaly.summary)}`}${more}`
 }
@@ -212,7 +213,7 @@ const describeValid = (findings: Findings): string => {
   const kept = passedCheckers(verdict).map((name) =>
     run !== undefined && ISOLATION_CHECKERS.includes(name)
       ? `no violation of ${line(run.claim.model, 60)}`
-      : (meanings[name] ?? `${line(name, 60)} passed`),
+      : (ownValue(meanings, name) ?? `${line(name, 60)} passed`),
   )
   return (
     `${subject(findings)}: ${listed(kept) || 'no checker judged it'} over ` +

@@ -1,9 +1,11 @@
 /** Reads what the nodes of a run printed, as far as a page keeps it. */
-import { existsSync, readdirSync } from 'node:fs'
+
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { History } from '../../checkers/history/history.ts'
 import { readEnd } from '../read-end.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
+import { attempt } from '../store.ts'
 import { type LogLine, logExcerpt, type NodeLog, type Span } from './log-excerpt.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
 import { readRunEvents } from './run-events.ts'
@@ -14,21 +16,24 @@ const LINES_MAX = 2000
 /** Of all nodes together. */
 const ALL_LINES_MAX = 20_000
 
-/** The logs in a run's `logs` folder; none if there is no such folder. O(bytes read). */
+/** The logs in a run's `logs` folder; none if there is no such folder. O(bytes read). @throws StoreError */
 export const nodeLogs = (
   folder: string,
   { clockOrigin, startedAt }: RunRecord,
   spans: readonly Span[],
 ): readonly NodeLog[] => {
-  if (!existsSync(folder)) return []
-  const names = readdirSync(folder, { withFileTypes: true })
+  if (!existsSync(folder) || !statSync(folder).isDirectory()) return []
+  const names = attempt(folder, 'cannot be read', () =>
+    readdirSync(folder, { withFileTypes: true }),
+  )
     .filter((entry) => entry.isFile() && entry.name.endsWith('.log') && entry.name !== MESSAGE_LOG)
     .map(({ name }) => name)
     .toSorted()
   const linesMax = Math.min(LINES_MAX, Math.floor(ALL_LINES_MAX / Math.max(1, names.length)))
   const options = { origin: clockOrigin ?? startedAt, spans, linesMax }
   return names.map((name) => {
-    const { text, unreadBytes } = readEnd(join(folder, name), READ_MAX)
+    const path = join(folder, name)
+    const { text, unreadBytes } = attempt(path, 'cannot be read', () => readEnd(path, READ_MAX))
     return { unreadBytes, ...logExcerpt(basename(name, '.log'), text, options) }
   })
 }
