@@ -56,6 +56,7 @@ test('the report of a crash names the node and the exception', async () => {
   expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
     /^VIOLATION \S+ crashed: n0 ended with exit code 1 at .* TypeError: the log has a hole/,
   )
+  expect(stdout).not.toContain('answered none')
 })
 
 test('a valid run is unknown once its last event is cut off', async () => {

@@ -50,6 +50,14 @@ describe('the network of a docker cluster', () => {
     }
   })
 
+  it('counts the packets that a grudge drops, but not the probes', async () => {
+    await network().setGrudge(halves)
+    await network().probe()
+    expect(await network().countDropped()).toBe(0)
+    await answers(cluster, 'n1', 'n3', 'ipv4')
+    expect(await network().countDropped()).toBeGreaterThan(0)
+  })
+
   it('replaces the grudge before', async () => {
     await network().setGrudge(halves)
     await network().setGrudge({ n1: ['n2'], n2: ['n1'] })

@@ -67,6 +67,7 @@ class ProcessCluster {
   private failure: EnvironmentError | undefined
   /** Gets the mistakes after that. */
   private observe: ((observation: Observation) => void) | undefined
+  private hasFailed = false
   /** Why a restarted node does not serve, by its name. */
   private readonly unready = new Map<string, string>()
 
@@ -83,6 +84,7 @@ class ProcessCluster {
         for (const hear of this.listeners) hear({ node, text })
       },
       failed: (observation, message) => {
+        this.hasFailed = true
         if (this.observe === undefined) this.failure ??= new EnvironmentError(message)
         else this.observe(observation)
         // The run ends, so nobody needs to wait for answers.
@@ -241,6 +243,8 @@ class ProcessCluster {
 
   private async finish(observe: (observation: Observation) => void): Promise<void> {
     const mistakes = this.router.close()
+    // Requests that a failure has cut short say nothing about the program.
+    if (this.hasFailed) return
     const endings = await Promise.all(this.all.map((node) => node.end(GRACE_MS)))
     const deaf = this.all.find((_, nth) => endings[nth]!.by === 'killed')
     const loud = this.all.find(({ errors }) => errors.omitted > 1e7)

@@ -246,7 +246,7 @@ class Simulation {
   private failed(node: string, error: unknown): void {
     const trace = `${node}: ${error instanceof Error ? error.stack : messageOf(error)}`
     this.bug ??= trace
-    this.printed(node, trace)
+    for (const line of trace.split('\n')) this.printed(node, line)
     // Without the stack, whose paths would make the history depend on the machine.
     const logLine = error instanceof Error ? `${error.name}: ${messageOf(error)}` : messageOf(error)
     this.observe?.({ kind: 'exit', node, logLine, isNeverIntended: true })

@@ -9,11 +9,15 @@ export const Proofs = ({ data: { page }, view }: PanelProps) => {
   const [first, ...others] = proofs
   return (
     <>
-      {/* The first screen has the sentence and the drawing of the first proof. */}
-      <article class="proof">
-        <h3>{first!.title}</h3>
-        <ProofDetails proof={first!} view={view} />
-      </article>
+      {/* The first screen has the sentence and the drawing of the first proof, unless it has no operations to draw. */}
+      {first!.operations.length === 0 ? (
+        <ProofView proof={first!} view={view} />
+      ) : (
+        <article class="proof">
+          <h3>{first!.title}</h3>
+          <ProofDetails proof={first!} view={view} />
+        </article>
+      )}
       {others.map((proof, at) => (
         <ProofView key={at} proof={proof} view={view} />
       ))}
