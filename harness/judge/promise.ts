@@ -80,10 +80,13 @@ const describeAllowed = (verdict: Verdict, promise: string): readonly string[] =
   if (verdict.valid !== false) return []
   // No promise allows the loss of an acknowledged write: the stronger checker means a late or unacknowledged one.
   const types = new Set(verdict.anomalies.map(({ type }) => type).filter((type) => type !== 'lost'))
+  const where = promise.endsWith('-once')
+    ? `with ${promise} delivery`
+    : `at ${promise.replaceAll('-', ' ')}`
   return [...types].map((type) => {
     const noun = nouns[type] ?? `${type} violation`
     const count = verdict.stats?.[type]
     const found = typeof count === 'number' ? pluralize(count, noun) : `${noun}s`
-    return `${found}, allowed at ${promise.replaceAll('-', ' ')}`
+    return `${found}, allowed ${where}`
   })
 }
