@@ -21,7 +21,7 @@ inputs:
     default: ''
   output:
     description: Folder for reports and runs.
-    default: results/ci
+    default: results/runs/ci
   artifact:
     description: Name of the artifact with the output folder. If empty, nothing is uploaded.
     default: schism

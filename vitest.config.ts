@@ -14,7 +14,7 @@ const expect = { poll: { timeout: 30_000 } }
 
 /** Left to `npm test` by `npm run check`, which is to be quick: whole matrices and hunts, hard searches, much memory. */
 const slow = [
-  ...['campaign', 'ci', 'hunt'].map((name) => `harness/cli/${name}.test.ts`),
+  ...['campaign', 'ci', 'exit-codes', 'hunt', 'model'].map((name) => `harness/cli/${name}.test.ts`),
   ...['determinism', 'memory'].map((name) => `harness/hunt/${name}.test.ts`),
   'harness/queue/queue.test.ts',
   'harness/user-systems/programs.test.ts',
@@ -95,7 +95,12 @@ const redis = unless(
 )
 if (!redis)
   for (const { test } of [unit, docker, browser])
-    test.exclude = [...test.exclude, '**/queue/**', '**/campaign.browser.test.ts']
+    test.exclude = [
+      ...test.exclude,
+      '**/queue/**',
+      '**/exit-codes.test.ts',
+      '**/campaign.browser.test.ts',
+    ]
 const chromium = unless(
   !existsSync('/usr/bin/chromium'),
   'there is no /usr/bin/chromium, so the report is not opened in a browser (apt-get install chromium)',
@@ -103,7 +108,7 @@ const chromium = unless(
 
 /** These take minutes. If one of them began last, the others would wait for it. */
 const LONGEST =
-  /\/(machine|conformance|guide|isolated-leader)\.docker\.test|\/(programs|queue|campaign)\.test/
+  /\/(machine|conformance|guide|isolated-leader)\.docker\.test|\/(programs|queue|campaign|exit-codes)\.test/
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -2,20 +2,22 @@
  * `npm run bench -- campaign [SYSTEM BUG]`: runs until the first violation, for a campaign's choice of seeds and for random ones,
  * in twenty repetitions that each start without knowledge.
  */
-import { listTraits, SeedChooser } from '../harness/campaign/seed-chooser.ts'
+
 import { loadCatalog } from '../harness/catalog.ts'
-import { drawTrial, playTrial } from '../harness/hunt/trial.ts'
+import { drawRun } from '../harness/hunt/draw.ts'
+import { listTraits, SeedChooser } from '../harness/hunt/seed-chooser.ts'
+import { runInMemory } from '../harness/run/simulate.ts'
 import { median, table } from './measure.ts'
 
 const REPETITIONS = 20
 const [system = 'leases', bug = 'LE1'] = process.argv.slice(3)
 const catalog = await loadCatalog()
 const draw = (seed: number) =>
-  drawTrial({ system, options: { bug }, timeLimitS: 10 }, seed, catalog)
+  drawRun({ system, cluster: 'sim', options: { bug }, timeLimitS: 10 }, seed, catalog)
 
 const countRandom = async (from: number): Promise<number> => {
   for (let runs = 1; ; runs++)
-    if ((await playTrial(draw(from + runs), catalog)).outcome === 'violation') return runs
+    if ((await runInMemory(draw(from + runs), catalog)).verdict.outcome === 'violation') return runs
 }
 
 const countChosen = async (nextSeed: number): Promise<number> => {
@@ -23,9 +25,9 @@ const countChosen = async (nextSeed: number): Promise<number> => {
   const chooser = new SeedChooser(knowledge, (seed) => listTraits(draw(seed)))
   for (let runs = 1; ; runs++) {
     const { seed, traits } = chooser.choose()
-    const { outcome, simulated } = await playTrial(draw(seed), catalog)
-    if (outcome === 'violation') return runs
-    chooser.learn(traits, simulated.situations, 0)
+    const { verdict, situations } = await runInMemory(draw(seed), catalog)
+    if (verdict.outcome === 'violation') return runs
+    chooser.learn(traits, situations, 0)
   }
 }
 

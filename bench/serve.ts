@@ -76,7 +76,7 @@ const measure = async (what: () => unknown): Promise<Took> => {
 /** From the start of a server to the answer that the page's first table is made of. */
 const firstAnswer = async (store: string): Promise<void> => {
   const index = new RunIndex(store)
-  const budget = { budgetMs: 60_000, memoryBytes: 1e9 }
+  const budget = { timeoutMs: 60_000, memoryBytes: 1e9 }
   const at = { store, host: '127.0.0.1', port: 0, changes: 'refused' } as const
   const served = await serve({ ...at, index, budget, failed: console.error })
   const { origin, searchParams } = new URL(served.url)

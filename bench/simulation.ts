@@ -10,8 +10,9 @@
  */
 import { loadCatalog } from '../harness/catalog.ts'
 import { Scheduler } from '../harness/cluster/sim/scheduler.ts'
-import { drawTrial, type HuntTarget, playTrial, type Trial } from '../harness/hunt/trial.ts'
+import { drawRun, type Hunt } from '../harness/hunt/draw.ts'
 import { planRun } from '../harness/run/plan.ts'
+import { runInMemory, type SimulatedRun } from '../harness/run/simulate.ts'
 import { median, startCpuClock, table } from './measure.ts'
 
 const SYSTEM = 'raft'
@@ -28,7 +29,7 @@ const TRIALS = 60
 const WAITING = 30
 
 const catalog = await loadCatalog()
-const target: HuntTarget = { system: SYSTEM, options: {}, timeLimitS: HUNT_S }
+const target: Hunt = { system: SYSTEM, cluster: 'sim', options: {}, timeLimitS: HUNT_S }
 
 const main = async (): Promise<void> => {
   const runs = []
@@ -38,7 +39,7 @@ const main = async (): Promise<void> => {
   }
   console.log(table([`${RUN_S} s, operations/s`, 'times real time', ...SHARED], runs))
   const hunts = await measured(
-    (seed) => playTrial(drawTrial(target, seed, catalog), catalog),
+    (seed) => runInMemory(drawRun(target, seed, catalog), catalog),
     TRIALS,
   )
   const row = await rowOf(hunts, (round) => (TRIALS * 60) / round.cpuS)
@@ -56,7 +57,7 @@ interface Round {
 
 /** Rounds of so many trials, seeds from 1 up; the first only warms up. */
 const measured = async (
-  trial: (seed: number) => Promise<Trial>,
+  trial: (seed: number) => Promise<SimulatedRun>,
   trials: number,
 ): Promise<readonly Round[]> => {
   const rounds: Round[] = []
@@ -65,7 +66,7 @@ const measured = async (
     let steps = 0
     const cpuSeconds = startCpuClock()
     for (let seed = 1; seed <= trials; seed++) {
-      const { simulated } = await trial(round * trials + seed)
+      const simulated = await trial(round * trials + seed)
       simulatedS += simulated.simulatedS
       steps += simulated.steps
     }
@@ -85,8 +86,8 @@ const rowOf = async (
 }
 
 /** Quiet runs without faults. */
-const steady = (rate: number, seed: number): Promise<Trial> =>
-  playTrial(
+const steady = (rate: number, seed: number): Promise<SimulatedRun> =>
+  runInMemory(
     planRun(
       {
         system: SYSTEM,

@@ -113,7 +113,7 @@ const verdict: VerdictRecord = {
   anomalies: [],
   checkers: {},
   outcome: 'valid',
-  problems: [],
+  reasons: [],
   notes: [],
 }
 

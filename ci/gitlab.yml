@@ -27,9 +27,9 @@ variables:
     when: always
     expire_in: 30 days
     paths:
-      - results/ci
+      - results/runs/ci
     reports:
-      junit: results/ci/junit.xml
+      junit: results/runs/ci/junit.xml
 
 # One part of it: give the job "parallel", and a later stage a job that extends .schism-merge.
 .schism-shard:
@@ -53,7 +53,7 @@ variables:
     when: always
     expire_in: 30 days
     paths:
-      - results/ci
+      - results/runs/ci
       - shards
     reports:
-      junit: results/ci/junit.xml
+      junit: results/runs/ci/junit.xml

@@ -16,6 +16,7 @@ const schism = commandIn({ cwd: corpus })
 const empty = mkdtempSync(join(tmpdir(), 'schism-behaviour-'))
 // A copy: checking a run renews its verdict and its report.
 cpSync(join(corpus, 'histories/recorded'), join(empty, 'recorded'), { recursive: true })
+cpSync(join(corpus, 'findings/raft/RA3'), join(empty, 'findings/raft/RA3'), { recursive: true })
 afterAll(() => rmSync(empty, { recursive: true }))
 
 interface Result {
@@ -56,7 +57,7 @@ const commands = [
   'check recorded/etcd.jsonl',
   'check recorded/etcd-serializable-reads.jsonl',
   'check recorded/redis-sentinel-set',
-  'check recorded/redis-sentinel-set --checker set',
+  'check recorded/redis-sentinel-set --model set',
   'check recorded/etcd.jsonl --model queue',
   'check recorded/etcd.jsonl --model no-such-model',
   'check recorded/etcd.jsonl --no-such-option',
@@ -69,7 +70,7 @@ const commands = [
   'diff recorded/redis-sentinel-set recorded/redis-sentinel-set',
   'test raft --cluster sim --time-limit 2',
   'test raft --cluster sim --time-limit 2 --bug RA9 -w set --seed 153',
-  'test raft --cluster sim --time-limit 2 --repeat 2',
+  'test raft --cluster sim --time-limit 2 --runs 2',
   'test raft --cluster sim --operation-timeout never',
   'test raft --cluster sim -w no-such-workload',
   'test no-such-system --cluster sim',
@@ -78,7 +79,11 @@ const commands = [
   'test raft --cluster sim --nodes 0',
   'test etcd --cluster sim',
   'test etcd --cluster docker',
+  'replay findings/raft/RA3',
+  'replay findings/raft/RA3 --bug none',
+  'replay findings/raft/RA3 --expect violation',
   'hunt raft --seeds 3',
+  'hunt raft --bug RA4 --seeds 1..50 --shrink 1s',
   'hunt raft --bug no-such-bug',
   'show',
   'runs',

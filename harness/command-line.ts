@@ -1,16 +1,24 @@
 /**
- * The command line. Every outcome maps to an exit code in one table. Node's default for uncaught errors is 1, which
+ * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code. Node's default for uncaught errors is 1, which
  * would read as "violation found".
  */
-import { FormatError } from '../results/formats/format-error.ts'
-import { StoreError } from '../results/store.ts'
+import {
+  type Conclusion,
+  conclude,
+  concludeWith,
+  type ExitCode,
+  exitCodeOf,
+  INTERRUPTION,
+  VALID,
+} from '../results/outcome.ts'
+import { classifyError } from './classify-error.ts'
 import { colours } from './cli/colours.ts'
 import { commandsFor } from './cli/commands.ts'
 import { completeWords } from './cli/complete.ts'
 import { COMPLETE } from './cli/completion.ts'
 import { replaceMaelstromOptions } from './cli/maelstrom-options.ts'
 import { createParser } from './cli/parser.ts'
-import { EnvironmentError, type ExitCode, exitCodes, messageOf, UsageError } from './errors.ts'
+import { Interrupted } from './errors.ts'
 
 /**
  * Runs a command, prints its output, and returns the exit code of the process. Never throws. @param giveUp ends the
@@ -22,37 +30,44 @@ export const runCommandLine = async (
 ): Promise<ExitCode> => {
   const interrupts = new Interrupts(giveUp)
   try {
-    return await carryOut(argv, interrupts)
+    return exitCodeOf(await carryOut(argv, interrupts))
   } catch (error) {
-    return ended(error, argv.includes('--verbose'))
+    return exitCodeOf([reportError(error, argv.includes('--verbose'))])
   } finally {
     interrupts.close()
   }
 }
 
-const carryOut = async (argv: readonly string[], interrupts: Interrupts): Promise<ExitCode> => {
+const carryOut = async (
+  argv: readonly string[],
+  interrupts: Interrupts,
+): Promise<readonly Conclusion[]> => {
   const force = colours(argv, process.env)
   if (force !== undefined) process.env.FORCE_COLOR = force
   if (argv[0] === COMPLETE) {
     for (const word of await completeWords(argv.slice(1))) console.log(word)
-    return exitCodes.valid
+    return [VALID]
   }
-  const known = await commandsFor(argv.find((word) => !word.startsWith('-')))
-  let code: ExitCode = exitCodes.usage
+  const name = argv.find((word) => !word.startsWith('-'))
+  if (argv.length === 0 || name === 'help' || (name === undefined && argv.includes('--help'))) {
+    const text = await (await import('./cli/overview.ts')).formatOverview()
+    if (argv.length > 0) console.log(text)
+    else console.error(text)
+    return [argv.length > 0 ? VALID : concludeWith('usage', 'expected a command')]
+  }
+  const known = argv[0] === '--version' ? [] : await commandsFor(name)
+  // yargs answers these itself. Any other command line that runs no command has judged nothing.
+  const isAnswered = argv.includes('--help') || argv[0] === '--version'
+  let conclusions: readonly Conclusion[] = isAnswered ? [VALID] : []
   const cli = createParser(replaceMaelstromOptions(argv), {
     known,
     signal: interrupts.listen(known.length === 1 ? known[0]?.interrupted : undefined),
     done: (result) => {
-      code = result
+      conclusions = result
     },
   })
-  if (argv.length === 0) {
-    console.error(await cli.getHelp())
-    return exitCodes.usage
-  }
-  if (argv.some((word) => word === '--help' || word === '--version')) code = exitCodes.valid
   await cli.parseAsync()
-  return code
+  return conclusions
 }
 
 /**
@@ -83,30 +98,24 @@ class Interrupts {
   /** The terminal is gone, and faults must still be healed. This signal often comes twice. */
   private readonly hangUp = (): void => {
     for (const output of [process.stdout, process.stderr]) output.on('error', () => {})
-    this.controller.abort(new Error('interrupted'))
+    this.controller.abort(new Interrupted())
   }
 
   private readonly interrupt = (): void => {
     if (this.controller.signal.aborted) {
       console.error('schism: stopped at once; "schism clean" removes leftover containers')
-      this.giveUp(exitCodes.interrupted)
+      this.giveUp(exitCodeOf([conclude([INTERRUPTION])]))
       return
     }
     console.error(`schism: ${this.says}`)
-    this.controller.abort(new Error('interrupted'))
+    this.controller.abort(new Interrupted())
   }
 }
 
-const ended = (error: unknown, verbose: boolean): ExitCode => {
-  const known =
-    error instanceof UsageError || error instanceof FormatError || error instanceof StoreError
-  const code = known
-    ? exitCodes.usage
-    : error instanceof EnvironmentError
-      ? exitCodes.environment
-      : exitCodes.bug
-  const what = code === exitCodes.bug ? 'internal error (a bug in schism): ' : ''
-  console.error(`schism: ${what}${messageOf(error)}`)
-  if (verbose && error instanceof Error) console.error(error)
-  return code
+const reportError = (error: unknown, isVerbose: boolean): Conclusion => {
+  const reason = classifyError(error)
+  const what = reason.code === 'bug' ? 'internal error (a bug in schism): ' : ''
+  if (reason.code !== 'interrupted') console.error(`schism: ${what}${reason.message}`)
+  if (isVerbose && error instanceof Error) console.error(error)
+  return conclude([reason])
 }

@@ -1,7 +1,5 @@
-/**
- * Errors with a defined meaning, and the table of exit codes. Node exits with 1 after an uncaught error, which would
- * read as "violation found", so `bin/schism.mjs` and `main.ts` map every outcome to this table.
- */
+/** Errors with a defined meaning. `classify-error.ts` says which reason each of them stands for. */
+import type { InfrastructureCode } from '../results/outcome.ts'
 
 /** Thrown by a client if the operation certainly did not happen and never will. Completes it as `fail`. */
 export class DefiniteError extends Error {
@@ -52,6 +50,14 @@ const quoteAnswer = (answer: unknown): string => {
  */
 export class EnvironmentError extends Error {
   override readonly name = 'EnvironmentError'
+
+  /** @param kind chooses the advice in reports */
+  constructor(
+    message: string,
+    readonly kind: InfrastructureCode = 'infrastructure',
+  ) {
+    super(message)
+  }
 }
 
 /**
@@ -67,19 +73,20 @@ export class NotReady extends EnvironmentError {
     message: string,
     readonly reason = message,
   ) {
-    super(message)
+    super(message, 'not-ready')
   }
 }
 
 /** A fault could not be injected, or its evidence did not show. */
-export class FaultWithoutEffect extends EnvironmentError {}
+export class FaultWithoutEffect extends EnvironmentError {
+  constructor(message: string) {
+    super(message, 'fault-failed')
+  }
+}
 
-/** A run that never ended, or that ended the process that played it. Other runs may still succeed. */
-export class LostRun extends EnvironmentError {}
-
-/** A run that was taken back from a queue, because the time is over or the user has interrupted the command. */
-export class WithdrawnRun extends Error {
-  override readonly message = 'no worker played the run in time'
+/** The reason with which Ctrl-C aborts a command's signal. */
+export class Interrupted extends Error {
+  override readonly message = 'interrupted'
 }
 
 /**
@@ -88,25 +95,6 @@ export class WithdrawnRun extends Error {
 export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
-
-export const exitCodes = {
-  valid: 0,
-  violation: 1,
-  unknown: 2,
-  environment: 253,
-  usage: 254,
-  bug: 255,
-  interrupted: 130,
-} as const
-
-export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes]
-
-/** Worst first: a violation is evidence and outranks everything; an infrastructure failure outranks unknown. */
-const severity: readonly ExitCode[] = [1, 255, 254, 253, 130, 2, 0]
-
-/** The worst of several exit codes; 0 for an empty list. */
-export const worstExit = (codes: readonly ExitCode[]): ExitCode =>
-  severity.find((code) => codes.includes(code)) ?? exitCodes.valid
 
 /** The message of any thrown value, on one line. */
 export const messageOf = (error: unknown): string =>

@@ -127,8 +127,25 @@ describe('import rules', () => {
 
 /** Folders from the ground up: each may import from those before it, and from the files directly in `harness/`. */
 const floors = [
-  ...['plugin', 'generators', 'node', 'cluster', 'schedule', 'judge', 'run'],
-  ...['vm', 'compose', 'user-systems', 'hunt', 'replay', 'ci', 'queue', 'campaign', 'serve', 'cli'],
+  'plugin',
+  'generators',
+  'node',
+  'cluster',
+  'schedule',
+  'judge',
+  'run',
+  'vm',
+  'compose',
+  'user-systems',
+  'executor',
+  'queue',
+  'minimize',
+  'hunt',
+  'replay',
+  'ci',
+  'campaign',
+  'serve',
+  'cli',
 ]
 /** The files directly in `harness/` that may use its folders; all others may use `plugin/` only. */
 const entrances = ['harness/index.ts', 'harness/command-line.ts', 'harness/main.ts']

@@ -1,9 +1,9 @@
 /**
- * The record of a campaign, `results/campaigns/NAME/campaign.json`. The campaign rewrites it every second, `schism serve` shows
+ * The record of a campaign, `results/runs/campaigns/NAME/campaign.json`. The campaign rewrites it every second, `schism serve` shows
  * it, and the next `schism campaign` of that name continues from it.
  */
 import { existsSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { z } from 'zod'
 import { findingPlan, foldersOf } from './finding.ts'
 import { attempt, StoreError } from './store.ts'
@@ -59,7 +59,7 @@ export const campaignRecord = z.object({
   isRunning: z.boolean(),
   tookMs: count.describe('of all sessions together'),
   nextSeed: count,
-  outcomes: z.object({ valid: count, violation: count, unknown: count, failed: count }),
+  outcomes: z.object({ valid: count, violation: count, unknown: count, error: count }),
   repeats: count.describe('further runs that repeated a finding or its seeds'),
   runsAnHour: z.number().describe('during the last minutes'),
   situations: z.array(z.string()).describe('combinations of a fault and a message type or outcome'),
@@ -78,8 +78,8 @@ export type CampaignRecord = z.infer<typeof campaignRecord>
 
 export const CAMPAIGN_FILE = 'campaign.json'
 
-/** The folder of all campaigns, beside the folder of all runs. */
-export const campaignsBeside = (store: string): string => join(dirname(store), 'campaigns')
+/** The folder of all campaigns, inside the folder of all runs. */
+export const campaignsIn = (store: string): string => join(store, 'campaigns')
 
 /** @returns undefined if the folder has no campaign @throws StoreError if its record is damaged */
 export const readCampaign = (folder: string): CampaignRecord | undefined => {
@@ -94,4 +94,4 @@ export const readCampaign = (folder: string): CampaignRecord | undefined => {
 }
 
 export const listCampaignFolders = (store: string): readonly string[] =>
-  foldersOf(campaignsBeside(store)).map((name) => join(campaignsBeside(store), name))
+  foldersOf(campaignsIn(store)).map((name) => join(campaignsIn(store), name))

@@ -1,49 +1,44 @@
 /**
- * A finding: a run made small that breaks a promise, kept so that anybody can play it again. Its folder,
- * `corpus/findings/<system>/<name>/`, has `plan.json` (all that the run follows from), `history.jsonl` and
- * `verdict.json` (what was seen, and what the checkers made of it), `hunt.json` (how it was found), and
- * `containers.json` where it was played in containers as well.
+ * A finding: a minimized run that breaks a promise, kept so that anybody can replay it. Its folder,
+ * `FINDINGS/SYSTEM/NAME/`, has `plan.json` (the specification and the anomaly), the files of the run that showed it
+ * (`run.json`, `history.jsonl`, `verdict.json`), `hunt.json` (how it was found), and `containers.json` if a simulated
+ * finding was also run in containers.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { machinePlan } from './machine.ts'
-import { runSpec } from './run-spec.ts'
-import { schedule } from './schedule.ts'
+import { runSpec } from './run.ts'
+import { files } from './store.ts'
 
 const count = z.number().int().nonnegative()
 
-/** The parameters that a finding keeps: its schedule says which faults there are, and it is played on any cluster. */
-export const findingSpec = runSpec.omit({
-  faults: true,
-  template: true,
-  cluster: true,
-  expect: true,
-})
+/** What a finding keeps of a specification. Its schedule has the faults, however they were chosen. */
+export const findingSpec = runSpec
+  .omit({
+    variables: true,
+    faults: true,
+    template: true,
+    faultIntervalS: true,
+    quietTimeS: true,
+    expect: true,
+  })
+  .extend({ cluster: runSpec.shape.cluster.exactOptional() })
 
-/** `plan.json`, as `--plan` reads it: the schedule with its client calls, and what stands around them. */
+/** `plan.json`: a specification with the anomaly that it shows. */
 export const findingPlan = z.strictObject({
   version: z.literal(1),
-  /** The version of schism that found it: what a seed leads to is the same in the same version. */
+  /** The version of schism that found it: a seed gives the same run only in the same version. */
   schism: z.string(),
-  system: z.string(),
-  /** Options of the system and of the workload, every default spelt out. */
-  options: z.record(z.string(), z.string()),
   ...findingSpec.shape,
-  workload: z.string(),
-  nodes: z.int().positive(),
-  /** What the run shows: the model that was promised, and the anomaly that says it was not kept. */
+  /** The model that was promised, and the anomaly that breaks it. */
   violates: z.strictObject({
     model: z.string(),
     checker: z.string(),
     anomaly: z.string(),
     summary: z.string(),
+    /** The types of the run's other anomalies, if it has any. */
+    others: z.array(z.string()).exactOptional(),
   }),
-  /** A user's own system as the command line gives it. */
-  words: z.array(z.string()).readonly().exactOptional(),
-  /** Present if it was found in the deterministic machine, which is then where it is replayed. */
-  machine: machinePlan.exactOptional(),
-  schedule,
 })
 export type FindingPlan = z.infer<typeof findingPlan>
 
@@ -78,6 +73,10 @@ export const findingFiles = {
   hunt: 'hunt.json',
   containers: 'containers.json',
 } as const
+
+/** Whether this folder is a finding that was copied out of its store. */
+export const isSavedFinding = (folder: string): boolean =>
+  existsSync(join(folder, findingFiles.plan)) && !existsSync(join(folder, files.logs))
 
 /** The folders of all findings under a root, each `<system>/<name>`, sorted. Empty for a root that is none. */
 export const listFindings = (root: string): readonly string[] =>

@@ -5,6 +5,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { defined } from './defined.ts'
+import { formatParameters, parameterValues, type RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
 
 /** What some runs of one version showed. */
@@ -20,6 +22,16 @@ export const playedVersion = z.strictObject({
 })
 export type PlayedVersion = z.infer<typeof playedVersion>
 
+const options = z.record(z.string(), z.string())
+
+/** Without defaults, so that the command of a bug stays short. */
+const parameters = z
+  .record(z.string(), z.json())
+  .refine(
+    (given) => parameterValues.strict().safeParse({ seed: 1, ...given }).success,
+    'expected parameters of a run',
+  ) as z.ZodType<Partial<RunParameters>>
+
 export const knownBug = z.strictObject({
   version: z.literal(1),
   system: z.string(),
@@ -32,10 +44,11 @@ export const knownBug = z.strictObject({
   /** A version that has it, and one that does not. */
   affected: z.string(),
   control: z.string(),
-  /** The options of `schism test SYSTEM` that show it, without the version. */
-  command: z.string(),
+  /** The parameters of a run that shows it, without the version, and the options of the system and the workload. */
+  parameters,
+  options: options.exactOptional(),
   /** Further options that avoid it. The control has them if no package has a repaired version. */
-  workaround: z.string().exactOptional(),
+  workaround: options.exactOptional(),
   anomaly: z.string(),
   recorded: z
     .strictObject({
@@ -49,9 +62,25 @@ export const knownBug = z.strictObject({
 })
 export type KnownBug = z.infer<typeof knownBug>
 
+/** The run that shows the bug, or the same run on the version without it. */
+export const specifyKnownBug = (bug: KnownBug, isControl: boolean) => ({
+  system: bug.system,
+  ...bug.parameters,
+  systemVersion: isControl ? bug.control : bug.affected,
+  options: { ...bug.options, ...(isControl && bug.workaround) },
+  ...defined({ schedule: bug.schedule }),
+})
+
+const formatOptions = (given: KnownBug['options'] = {}): readonly string[] =>
+  Object.entries(given).flatMap(([name, value]) => ['--option', `${name}=${value}`])
+
+/** The options of `schism test SYSTEM` that show the bug, without the version and the plan. */
+export const formatBugOptions = (bug: KnownBug): string =>
+  [...formatParameters(bug.parameters), ...formatOptions(bug.options)].join(' ')
+
 /** What does not have the bug. */
 export const describeControl = ({ control, workaround }: KnownBug): string =>
-  workaround === undefined ? control : `${control} with ${workaround}`
+  workaround === undefined ? control : `${control} with ${formatOptions(workaround).join(' ')}`
 
 const SUFFIX = '.json'
 

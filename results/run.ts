@@ -7,9 +7,35 @@ import { z } from 'zod'
 import type { Witness } from '../checkers/linearizable/witness.ts'
 import type { verdictRecord } from './archive/verdict.ts'
 import { machinePlan } from './machine.ts'
-import { runSpec } from './run-spec.ts'
+import { clusterNames, parameterValues } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
+import { userSystem } from './user-system.ts'
 
+/** Everything that determines a run, as plain data. Any process on any machine can execute it. */
+export const runSpec = z.object({
+  system: z.string().describe('name in "schism list"; for your own system, its name in results'),
+  userSystem: userSystem.exactOptional().describe('your own system'),
+  variables: z
+    .record(z.string(), z.string())
+    .exactOptional()
+    .describe('environment variables that its compose file uses'),
+  ...parameterValues.shape,
+  cluster: z.enum(clusterNames),
+  workload: z.string(),
+  workloadFile: z.string().exactOptional().describe('file of your own workload'),
+  nodes: parameterValues.shape.nodes.unwrap(),
+  options: z
+    .record(z.string(), z.string())
+    .describe('options of the system and the workload, defaults included'),
+  schedule,
+  machine: machinePlan.exactOptional(),
+})
+export type RunSpec = z.infer<typeof runSpec>
+
+/** The fields of a specification that say which code to load. */
+export type SystemSpec = Pick<RunSpec, 'system' | 'userSystem' | 'variables' | 'workloadFile'>
+
+/** `run.json`: a specification, what follows from it, and when and where it was executed. */
 export const runRecord = z.object({
   version: z.literal(1),
   id: z.string(),
@@ -19,24 +45,8 @@ export const runRecord = z.object({
   clockOrigin: z.string().optional(),
   /** The exact command that repeats the run. */
   command: z.string(),
-  /** A user's own system as the command line gives it, such as `--compose FILE …`. */
-  words: z.array(z.string()).readonly().exactOptional(),
-  /** In a hunt: the id of the earlier run whose faults were varied. */
-  derivedFrom: z.string().optional(),
-  /** Environment variables that the system's compose file uses. */
-  variables: z.record(z.string(), z.string()).optional(),
-  system: z.string(),
-  /** Options of the system and of the workload, defaults included. */
-  options: z.record(z.string(), z.string()),
   ...runSpec.shape,
   systemVersion: z.string(),
-  workload: z.string(),
-  /** The workload is one of those for Maelstrom programs. */
-  isProgram: z.literal(true).optional(),
-  faults: z.array(z.string()),
-  schedule,
-  machine: machinePlan.exactOptional(),
-  nodes: z.number().int(),
   members: z.array(z.object({ name: z.string(), role: z.string(), serves: z.boolean() })),
   /** The promise that is judged: the vendor's claim for the data type, or `promise`. */
   claim: z.object({ model: z.string(), withoutLoss: z.string().exactOptional(), says: z.string() }),
@@ -51,8 +61,6 @@ export type RunRecord = z.infer<typeof runRecord>
 export type VerdictRecord = DeepReadonly<Omit<z.infer<typeof verdictRecord>, 'witness'>> & {
   readonly witness?: Witness
 }
-
-export type Outcome = VerdictRecord['outcome']
 
 /** An anomaly with the checker that found it. */
 export type FoundAnomaly = VerdictRecord['anomalies'][number]

@@ -8,7 +8,9 @@
  * history is flushed every few milliseconds, where an asynchronous write would only queue.
  */
 import {
+  accessSync,
   closeSync,
+  constants,
   existsSync,
   ftruncateSync,
   mkdirSync,
@@ -29,8 +31,13 @@ export class StoreError extends Error {
   override readonly name = 'StoreError'
 }
 
+/** The disk has failed or is full. Unlike a wrong path, this is not the user's mistake. */
+export class DiskError extends StoreError {}
+
+const DISK_FAILURES = ['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO']
+
 /** The store used unless another is named: `results/runs` in the current directory. */
-export const defaultStore = (): string => resolve('results', 'runs')
+export const DEFAULT_STORE = 'results/runs'
 
 /** The names of a run's files. */
 export const files = {
@@ -39,6 +46,8 @@ export const files = {
   verdict: 'verdict.json',
   report: 'report.html',
   logs: 'logs',
+  /** The report as text, in runs whose history may have been removed. */
+  summary: 'summary.txt',
 } as const
 
 /** A run in a store. */
@@ -56,13 +65,20 @@ export const runFolder = (store: string, id: string): string => {
   return resolve(store, id)
 }
 
+/** Makes the store if it is missing. @throws StoreError if runs cannot be written there */
+export const openStore = (store: string): void =>
+  attempt(store, 'cannot be used as a store', () => {
+    mkdirSync(store, { recursive: true })
+    accessSync(store, constants.W_OK)
+  })
+
 /**
  * Makes the folder of a new run with its `logs/`, points `latest` at it and returns its path.
  * @throws StoreError when it exists already or cannot be made
  */
 export const createRunFolder = (store: string, id: string): string => {
   const folder = runFolder(store, id)
-  attempt(store, 'cannot be used as a store', () => mkdirSync(store, { recursive: true }))
+  openStore(store)
   attempt(folder, 'cannot be made', () => mkdirSync(folder))
   attempt(folder, 'cannot be written to', () => mkdirSync(join(folder, files.logs)))
   pointLatest(store, id)
@@ -213,5 +229,6 @@ const failure = (path: string, what: string, error: unknown): StoreError => {
     EFBIG: 'it has reached the largest size allowed',
   }
   const code = (error as NodeJS.ErrnoException | undefined)?.code
-  return new StoreError(`${path} ${what}: ${hints[code ?? ''] ?? reason}`, { cause: error })
+  const Failure = DISK_FAILURES.includes(code ?? '') ? DiskError : StoreError
+  return new Failure(`${path} ${what}: ${hints[code ?? ''] ?? reason}`, { cause: error })
 }

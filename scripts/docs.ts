@@ -14,13 +14,7 @@ import {
 } from '../checkers/options.ts'
 import { type Catalog, loadCatalog } from '../harness/catalog.ts'
 import { listWorkloadsWithClient } from '../harness/run/choose-workload.ts'
-import {
-  entryName,
-  optionName,
-  parameterNames,
-  runParameters,
-  usualValue,
-} from '../results/run-spec.ts'
+import { entryName, optionName, parameterNames, runParameters } from '../results/run-parameters.ts'
 import { commandsText, jsonSchema, jsonText } from './json-docs.ts'
 import { describeKnownBugs } from './known-bugs.ts'
 import { formatTable } from './markdown.ts'
@@ -153,8 +147,8 @@ const describeParameters = (): string =>
     parameterNames
       .filter((name) => name !== 'seed')
       .map((name) => [
-        ...[`\`${entryName(name)}\``, `\`--${optionName(name)}\``, runParameters[name].about],
-        usualValue(name) ?? '',
+        ...[`\`${entryName(name)}\``, `\`--${optionName(name)}\``, runParameters[name].summary],
+        describeDefault(runParameters[name]) ?? '',
       ]),
   ).join('\n')
 

@@ -57,7 +57,7 @@ const huntCorrect = async (system) => {
   const count = (wanted) => document.trials.filter(({ outcome }) => outcome === wanted).length
   const violations = count('violation')
   const unknown = count('unknown')
-  const failed = count('failed')
+  const failed = count('error')
   const runs = document.trials.length
   const record = { runs, violations, unknown, failed, huntS: secondsOf(document) }
   write(join(findings, system), 'correct.json', record)
@@ -66,9 +66,14 @@ const huntCorrect = async (system) => {
 
 const inContainers = async (system, bug) => {
   const folder = join(findings, system, bug)
-  const plan = join(folder, 'plan.json')
-  const asked = ['--plan', plan, '--cluster', 'docker', '--repeat', values.containers]
-  const document = await schism('test', system, ...asked)
+  const document = await schism(
+    'replay',
+    folder,
+    '--cluster',
+    'docker',
+    '--runs',
+    values.containers,
+  )
   const { violations, runs } = document.repeated
   write(folder, 'containers.json', { violations, runs })
   return `in containers ${violations} of ${runs}`

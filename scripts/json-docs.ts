@@ -2,8 +2,10 @@
  * docs/json.md and docs/json-schema.json: what every command prints with `--json`, made of the schemas that the
  * tests hold real output against; and docs/commands.md, made of the commands' own help.
  */
+
 import { z } from 'zod'
 import { commands } from '../harness/cli/commands.ts'
+import { formatOverview } from '../harness/cli/overview.ts'
 import { createParser } from '../harness/cli/parser.ts'
 import { documents, parts } from '../results/archive/documents.ts'
 import { formatTable } from './markdown.ts'
@@ -159,12 +161,13 @@ export const commandsText = async (): Promise<string> => {
     })
     return `## schism ${name}\n\n\`\`\`\n${help.trimEnd()}\n\`\`\``
   })
-  return `${['# Commands', COMMANDS, ...(await Promise.all(helps))].join('\n\n')}\n`
+  return `${['# Commands', COMMANDS, `\`\`\`\n${await formatOverview()}\n\`\`\``, ...(await Promise.all(helps))].join('\n\n')}\n`
 }
 
 const COMMANDS = [
-  'This page contains the output of `schism COMMAND --help`.',
+  'This page contains the output of `schism --help` and of `schism COMMAND --help`.',
   '',
-  '- Where a command expects a run, give its ID, the beginning or end of the ID, `latest`, or its folder.',
+  '- Where a command expects a run, give its ID, the beginning or end of the ID, `latest`, the folder of a run or a finding,',
+  '  a finding of a campaign (`F1`), or the name of a [known bug](known-bugs.md).',
   '- [json.md](json.md) describes the output of `--json`, and [running.md](running.md#exit-codes) the exit codes.',
 ].join('\n')

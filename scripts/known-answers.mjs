@@ -165,7 +165,7 @@ const test = async ({ wanted, args }, seed) => {
   return {
     outcome,
     judged,
-    says: proof?.summary ?? verdict.reason ?? verdict.problems.join('; '),
+    says: proof?.summary ?? verdict.reasons.map(({ message }) => message).join('; '),
     line: `${ok} ok, ${faults.length} faults, ${changes} leader changes${proof === undefined ? '' : `, ${proof.type} proven by ${proof.ops.length} operations`}`,
   }
 }

@@ -1,6 +1,11 @@
 /** The generated part of docs/known-bugs.md: every known bug, and what was seen when it was played last. */
 import { join } from 'node:path'
-import { describeControl, type KnownBug, readKnownBugs } from '../results/known-bug.ts'
+import {
+  describeControl,
+  formatBugOptions,
+  type KnownBug,
+  readKnownBugs,
+} from '../results/known-bug.ts'
 import { line } from '../results/report/text.ts'
 import type { Schedule } from '../results/schedule.ts'
 import { formatTable } from './markdown.ts'
@@ -18,10 +23,10 @@ const formatSource = (source: string): string => {
 
 type Played = readonly [name: string, bug: KnownBug & Required<Pick<KnownBug, 'recorded'>>]
 
-const describeMethod = ({ schedule, command }: KnownBug): string => {
+const describeMethod = ({ schedule, parameters }: KnownBug): string => {
   if (schedule !== undefined)
     return schedule.calls === undefined ? 'random operations, planned faults' : 'planned steps'
-  return `random operations, ${command.includes('--faults') ? 'random' : 'no'} faults`
+  return `random operations, ${parameters.faults ? 'random' : 'no'} faults`
 }
 
 const LONGEST_LINE = 150
@@ -50,14 +55,17 @@ const describeBug = ([name, bug]: Played): readonly string[] => {
   return [
     ...['', `### ${name}`, ''],
     `${title[0]!.toUpperCase()}${title.slice(1)}. Source: ${formatSource(bug.source)}. Fixed in: ${bug.fixedIn}.`,
-    ...['', '```', `$ npx schism reproduce ${name} --runs ${affected.runs}`],
-    `${system} ${bug.affected}: ${affected.violations} of ${affected.runs} runs show it, after ${affected.foundS} s`,
-    `  ${affected.summary}`,
-    `${system} ${describeControl(bug)}: ${control.violations} of ${control.runs} runs show it`,
+    '',
+    '```',
+    `npx schism replay ${name}`,
+    `  # ${system} ${bug.affected}: ${affected.violations} of ${affected.runs} runs show it, after ${affected.foundS} s`,
+    `  # ${affected.summary}`,
+    `npx schism replay ${name} --control`,
+    `  # ${system} ${describeControl(bug)}: ${control.violations} of ${control.runs} runs show it`,
     ...['```', ''],
     ...(schedule === undefined
       ? [
-          `An ordinary test finds it: \`npx schism test ${system} --version ${bug.affected} ${bug.command}\``,
+          `An ordinary test finds it: \`npx schism test ${system} --version ${bug.affected} ${formatBugOptions(bug)}\``,
         ]
       : [
           '<details><summary>Steps</summary>',

@@ -1,8 +1,10 @@
 /** Both ends of the range of every numeric option must give a run that works. */
+
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../harness/catalog.ts'
 import { planRun } from '../harness/run/plan.ts'
 import { playRun } from '../harness/testing/trials.ts'
+import { errorsOf } from '../results/outcome.ts'
 
 const catalog = await loadCatalog()
 const simulated = [...catalog.systems].filter(([, { program }]) => program !== undefined)
@@ -24,7 +26,7 @@ test.each(extremes)(
     const options = { [name]: String(value) }
     const request = { system, workload, options, seed: 1, timeLimitS: 2, rate: 50 }
     const { simulated, proofs } = await playRun(planRun({ ...request, cluster: 'sim' }, catalog))
-    expect(simulated.problems).toEqual([])
+    expect(errorsOf(simulated.verdict)).toEqual([])
     // Without any staleness, the workload asks for more than the file system promises.
     if (workload !== 'files' || name !== 'stale-ms') expect(proofs).toEqual([])
   },

@@ -37,14 +37,14 @@ jobs:
       # The campaign continues from the record of the last night.
       - uses: actions/cache/restore@v4
         with:
-          path: results/campaigns
+          path: results/runs/campaigns
           key: campaign-${{ github.run_id }}
           restore-keys: campaign-
       - run: npx schism campaign ./my-system.ts --queue "$SCHISM_QUEUE" --budget 170m
       - if: always()
         uses: actions/cache/save@v4
         with:
-          path: results/campaigns
+          path: results/runs/campaigns
           key: campaign-${{ github.run_id }}
       - if: always()
         uses: actions/upload-artifact@v4

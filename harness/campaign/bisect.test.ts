@@ -8,11 +8,17 @@ const builds = Array.from({ length: 20 }, (_, nth) => nth)
 const search = (first: number, share: number, seed = 1, broken: readonly number[] = []) => {
   const chance = random(seed)
   return bisect({
-    ...{ builds, mostRuns: 100, report: () => {} },
-    prepare: async (build) =>
-      broken.includes(build)
-        ? 'does not compile'
-        : async () => build >= first && chance.float() < share,
+    builds,
+    mostRuns: 100,
+    report: () => {},
+    measure: async (build, isEnough) => {
+      const soFar = { violations: 0, runs: 0, unjudged: 0 }
+      while (!isEnough(soFar)) {
+        soFar[broken.includes(build) ? 'unjudged' : 'runs']++
+        if (!broken.includes(build) && build >= first && chance.float() < share) soFar.violations++
+      }
+      return soFar
+    },
   })
 }
 
@@ -21,7 +27,7 @@ test('a finding that shows in one of four runs is traced to the wrong build in a
   for (let seed = 0; seed < 2000; seed++) {
     const first = 1 + (seed % 19)
     const result = await search(first, 0.25, seed)
-    if (result.outcome !== 'found' || result.firstBad[0] !== first) wrong++
+    if (result.result !== 'found' || result.firstBad[0] !== first) wrong++
   }
   expect(wrong).toBeLessThanOrEqual(20)
 })
@@ -39,6 +45,6 @@ test('builds that cannot be tested widen the answer', async () => {
 })
 
 test('says so if all builds show it, or the newest does not', async () => {
-  expect((await search(0, 1)).outcome).toBe('always')
-  expect((await search(20, 1)).outcome).toBe('not-reproduced')
+  expect((await search(0, 1)).result).toBe('always')
+  expect((await search(20, 1)).result).toBe('not-reproduced')
 })

@@ -3,20 +3,31 @@
  * build gets the sequential test of `results/sequential-test.ts`: it is bad after one violation, and good after enough runs without one.
  */
 import {
+  type Conclusion,
+  conclude,
+  concludeWith,
+  outcomeOfReason,
+  type Reason,
+  VALID,
+} from '../../results/outcome.ts'
+import {
   countRunsNeeded,
   describeAbsence,
   ERROR_RATE,
   type Share,
 } from '../../results/sequential-test.ts'
+import type { Reproduction } from '../executor/reproduction.ts'
 
-/** One run of the finding: whether it showed the anomaly, or why it has no verdict. */
-export type Attempt = boolean | { readonly problem: string }
+export interface Measured extends Share {
+  /** Why the last run without a verdict has none. */
+  readonly reason?: Reason | undefined
+}
 
 export interface BisectOptions<Build> {
   /** Oldest first; at least two. */
   readonly builds: readonly Build[]
-  /** Prepares a build. Returns a function that plays the finding on it with a new seed, or why the build cannot be tested. */
-  readonly prepare: (build: Build) => Promise<(() => Promise<Attempt>) | string>
+  /** Runs the finding on one build, with new seeds, until `isEnough` says so. */
+  readonly measure: (build: Build, isEnough: (soFar: Reproduction) => boolean) => Promise<Measured>
   /** The finding must show at least once in so many runs of the last build. */
   readonly mostRuns: number
   readonly report: (step: Step<Build>) => void
@@ -27,12 +38,14 @@ export interface Step<Build> {
   readonly state: 'bad' | 'good' | 'skipped'
   readonly runs: number
   readonly says: string
+  /** Why it was skipped. */
+  readonly reason?: Reason
 }
 
 export type Bisection<Build> = { readonly steps: readonly Step<Build>[] } & (
-  | { readonly outcome: 'not-reproduced' | 'always' }
+  | { readonly result: 'not-reproduced' | 'always' }
   | {
-      readonly outcome: 'found'
+      readonly result: 'found'
       readonly lastGood: Build
       /** More than one if builds before the first bad one could not be tested. */
       readonly firstBad: readonly Build[]
@@ -41,8 +54,8 @@ export type Bisection<Build> = { readonly steps: readonly Step<Build>[] } & (
 
 /** Violations of the last build from which its rate is estimated. More would cost more runs than they save. */
 const MEASURED = 5
-/** A build is skipped after so many runs without a verdict in a row. */
-const MOST_PROBLEMS = 3
+/** A build is skipped when its runs without a verdict outnumber the others by so many. */
+const MOST_UNJUDGED = 3
 
 export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bisection<Build>> => {
   const { builds, mostRuns, report } = options
@@ -55,11 +68,18 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
     const limit = rate
       ? { violations: 1, runs: countRunsNeeded(rate, errorRate) }
       : { violations: MEASURED, runs: mostRuns }
-    const { problem, ...seen } = await playUntil(await options.prepare(build), limit)
-    const { violations, runs } = seen
-    const state = violations > 0 ? 'bad' : problem === undefined ? 'good' : 'skipped'
+    const { violations, runs, reason } = await options.measure(build, (soFar) =>
+      isEnough(soFar, limit),
+    )
+    // Only runs with a verdict make a build good.
+    const state = violations > 0 ? 'bad' : runs >= limit.runs ? 'good' : 'skipped'
     const absence = rate ? describeAbsence(runs, rate) : `not seen in ${runs} runs`
-    const says = violations > 0 ? `seen in ${violations} of ${runs} runs` : (problem ?? absence)
+    const says =
+      violations > 0
+        ? `seen in ${violations} of ${runs} runs`
+        : state === 'good'
+          ? absence
+          : (reason?.message ?? absence)
     // Older builds may show the finding less often than the last one, so every bad build corrects the estimate.
     if (violations > 0)
       rate = { violations: violations + (rate?.violations ?? 0), runs: runs + (rate?.runs ?? 0) }
@@ -67,12 +87,18 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
       steps.length === 0 && rate
         ? `; a good build will need ${countRunsNeeded(rate, errorRate)} runs`
         : ''
-    steps.push({ build, state, runs, says: says + cost })
+    steps.push({
+      build,
+      state,
+      runs,
+      says: says + cost,
+      ...(state === 'skipped' && reason && { reason }),
+    })
     report(steps.at(-1)!)
     return state
   }
   let [good, bad] = [-1, builds.length - 1]
-  if ((await test(bad)) !== 'bad') return { steps, outcome: 'not-reproduced' }
+  if ((await test(bad)) !== 'bad') return { steps, result: 'not-reproduced' }
   const skipped = new Set<number>()
   for (;;) {
     const distance = (place: number): number => Math.abs(place - (good + bad) / 2)
@@ -85,28 +111,25 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
     else if (state === 'good') good = next
     else skipped.add(next)
   }
-  if (good < 0) return { steps, outcome: 'always' }
+  if (good < 0) return { steps, result: 'always' }
   const firstBad = builds.slice(good + 1, bad + 1)
-  return { steps, outcome: 'found', lastGood: builds[good]!, firstBad }
+  return { steps, result: 'found', lastGood: builds[good]!, firstBad }
 }
 
-/** Plays until there are so many violations. Gives up after so many runs with a verdict, for each violation that it still needs. */
-const playUntil = async (
-  play: (() => Promise<Attempt>) | string,
-  limit: Share,
-): Promise<Share & { readonly problem?: string }> => {
-  const seen = { violations: 0, runs: 0 }
-  if (typeof play === 'string') return { ...seen, problem: play }
-  for (
-    let problems = 0;
-    seen.violations < limit.violations && seen.runs < limit.runs * (1 + seen.violations);
-  ) {
-    const attempt = await play()
-    if (typeof attempt === 'boolean') {
-      seen.runs++
-      seen.violations += Number(attempt)
-      problems = 0
-    } else if (++problems === MOST_PROBLEMS) return { ...seen, ...attempt }
-  }
-  return seen
+/** Stops at so many violations. Gives up after so many runs with a verdict, for each violation that it still needs. */
+const isEnough = ({ violations, runs, unjudged }: Reproduction, limit: Share): boolean =>
+  violations >= limit.violations ||
+  runs >= limit.runs * (1 + violations) ||
+  unjudged >= runs + MOST_UNJUDGED
+
+/** A bisection is valid if it names one build. */
+export const concludeBisection = (bisection: Bisection<unknown>, message: string): Conclusion => {
+  if (bisection.result === 'found' && bisection.firstBad.length === 1) return VALID
+  // If even the newest build cannot be run, the cause is not in the builds.
+  const { reason } = bisection.steps[0]!
+  if (reason !== undefined && outcomeOfReason(reason) === 'error') return conclude([reason])
+  return concludeWith(
+    bisection.result === 'not-reproduced' ? 'not-reproduced' : 'undecided',
+    message,
+  )
 }

@@ -1,41 +1,43 @@
 /**
- * A campaign hunts until its time is over, and remembers what it has learnt. It first plays the seeds that failed in earlier
- * sessions. Then it plays new seeds (`seed-chooser.ts`), and between them it repeats its findings, to measure how often they occur
- * and to notice when they are fixed (`findings.ts`).
+ * A campaign is a search that goes on after a violation, and remembers what it has learnt. It first runs the seeds that
+ * failed in earlier sessions. Then it runs new seeds (`../hunt/seed-chooser.ts`), and between them it repeats its
+ * findings, to measure how often they occur and to notice when they are fixed (`findings.ts`).
  */
 import { CAMPAIGN_FILE, type CampaignFinding, type CampaignRecord } from '../../results/campaign.ts'
+import { defined } from '../../results/defined.ts'
+import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { writeWhole } from '../../results/store.ts'
 import type { Catalog } from '../catalog.ts'
-import { monotonicMs, wallTime } from '../clock.ts'
-import { failuresOf, UsageError, WithdrawnRun } from '../errors.ts'
-import type { Hunter } from '../hunt/hunter.ts'
-import { describeRun } from '../hunt/summary.ts'
-import { drawTrial, type HuntTarget } from '../hunt/trial.ts'
-import type { Violation } from '../hunt/violation.ts'
-import { keepBusy, oneAtATime } from '../promises.ts'
+import { wallTime } from '../clock.ts'
+import { failuresOf, UsageError } from '../errors.ts'
+import { describeRun, type RunResult } from '../executor/executor.ts'
+import { reproduces } from '../executor/reproduction.ts'
+import { drawRun, type Hunt } from '../hunt/draw.ts'
+import { type Chooser, Search, type SearchOptions } from '../hunt/search.ts'
+import { listTraits, SeedChooser } from '../hunt/seed-chooser.ts'
+import type { Summary } from '../judge/conclusions.ts'
+import type { Effort, Finding } from '../minimize/finding.ts'
+import { findViolation, type Violation } from '../minimize/violation.ts'
+import { oneAtATime } from '../promises.ts'
+import { planRun } from '../run/plan.ts'
+import { specifyFinding } from '../run/request.ts'
 import { Findings } from './findings.ts'
-import { planRepeat } from './plan-repeat.ts'
 import { addPoint, countRuns, describeProgress, measureRate } from './record.ts'
-import { listTraits, SeedChooser } from './seed-chooser.ts'
 
-export interface CampaignOptions {
+export interface CampaignOptions extends SearchOptions {
   /** Is updated in place. */
   readonly record: CampaignRecord
   readonly folder: string
-  readonly hunter: Hunter
-  readonly target: HuntTarget
+  readonly hunt: Hunt
   readonly catalog: Catalog
-  /** Time limits for this session, and for minimizing one violation; ms. */
-  readonly budgetMs: number
+  /** Minimizes a violation for at most so many ms, and stores the smallest run. */
+  readonly minimize: (violation: Violation, effort: Effort, limitMs: number) => Promise<Finding>
+  /** Time limit for minimizing one violation, ms. */
   readonly shrinkMs: number
-  /** The session ends after so many new seeds. */
-  readonly mostRuns: number
-  readonly hasWorkers: boolean
-  readonly listWorkers: () => CampaignRecord['workers']
-  readonly printLine: (line: string) => void
+  /** Absent if the runs take place on this machine. */
+  readonly listWorkers?: (() => CampaignRecord['workers']) | undefined
   readonly warn: (line: string) => void
-  readonly signal: AbortSignal
 }
 
 /** Violations that may wait for the end of a minimization; each holds all calls of its run. */
@@ -44,39 +46,34 @@ const SAVE_MS = 1000
 const SAVES_A_LINE = 10
 
 export class Campaign {
-  readonly findings: Findings
-  /** The first run of this session that failed. */
-  failure: string | undefined
-  private readonly chooser: SeedChooser
-  private readonly begunMs = monotonicMs()
-  private readonly earlierMs: number
+  private readonly findings: Findings
+  private readonly search: Search
+  private readonly seeds: SeedChooser
+  private readonly earlier: Pick<CampaignRecord, 'outcomes' | 'repeats' | 'tookMs'>
   private readonly oldSeeds: { readonly finding: CampaignFinding; readonly seed: number }[]
-  private readonly trying = new Set<{ readonly says: string }>()
+  /** Descriptions of the work in progress. */
+  private readonly trying = new Map<object, string>()
   /** Findings whose minimized run is impossible in the present configuration. */
   private readonly impossible = new Set<CampaignFinding>()
   private readonly inTurn = oneAtATime()
-  private readonly earlier: Pick<CampaignRecord, 'outcomes' | 'repeats'>
   private waiting = 0
-  private newSeeds = 0
   private turns = 0
   private saveFailure: string | undefined
 
   constructor(private readonly options: CampaignOptions) {
-    const { record, target, catalog, printLine } = options
-    this.earlierMs = record.tookMs
-    this.earlier = { outcomes: { ...record.outcomes }, repeats: record.repeats }
+    const { record, hunt, catalog, printLine } = options
+    this.earlier = { ...record, outcomes: { ...record.outcomes } }
+    this.search = new Search(options)
     this.findings = new Findings(record.findings, catalog, printLine)
-    this.chooser = new SeedChooser(record, (seed) => listTraits(drawTrial(target, seed, catalog)))
+    this.seeds = new SeedChooser(record, (seed) => listTraits(drawRun(hunt, seed, catalog)))
     this.oldSeeds = this.findings.open.flatMap((finding) =>
       finding.seeds.map((seed) => ({ finding, seed })),
     )
   }
 
-  /** Runs one session. @throws what the hunter throws */
+  /** Runs one session. @throws if a minimized run cannot be stored */
   async run(): Promise<void> {
-    const { hunter, hasWorkers, printLine, signal } = this.options
-    // Workers go on while violations wait to be minimized. Without workers, minimizing needs this machine.
-    const width = () => hunter.width() + (hasWorkers ? Math.min(this.waiting, MOST_WAITING) : 0)
+    const { listWorkers, printLine } = this.options
     let saves = 0
     this.save(true)
     const timer = setInterval(() => {
@@ -84,15 +81,24 @@ export class Campaign {
       if (++saves % SAVES_A_LINE === 0) printLine(this.describeSession())
     }, SAVE_MS)
     try {
-      await keepBusy(width, () =>
-        this.startNext()?.catch((error: unknown) => {
-          if (!signal.aborted && !(error instanceof WithdrawnRun)) throw error
-        }),
-      )
+      await this.search.run(this.chooseNewSeeds(), {
+        start: (hasRunsLeft) => this.startRepetition(hasRunsLeft),
+        // Workers go on while violations wait to be minimized. Without workers, minimizing needs this machine.
+        countWaiting: () => (listWorkers ? Math.min(this.waiting, MOST_WAITING) : 0),
+      })
     } finally {
       clearInterval(timer)
       this.save(false)
     }
+  }
+
+  /** An open finding that this session could neither show nor close keeps the campaign from being valid. */
+  conclude(more: readonly Reason[]): Summary {
+    const unseen = this.findings.open.filter((finding) => !this.findings.isSeen(finding))
+    const open = unseen.map(
+      ({ id, says }): Reason => ({ code: 'too-few-verdicts', message: `${id} is open: ${says}` }),
+    )
+    return this.search.conclude([...more, ...open], this.options.hunt.expect)
   }
 
   /** The counts of this session, in one line. */
@@ -100,73 +106,93 @@ export class Campaign {
     return describeProgress(this.options.record, this.earlier)
   }
 
-  private get leftMs(): number {
-    return this.options.budgetMs - (monotonicMs() - this.begunMs)
+  private chooseNewSeeds(): Chooser {
+    const { record, hunt, catalog } = this.options
+    return {
+      next: () => {
+        const run = drawRun(hunt, this.seeds.choose().seed, catalog)
+        this.trying.set(run, `seed ${run.seed}: ${describeRun(run)}`)
+        return run
+      },
+      learn: async (run, result) => {
+        record.outcomes[result.verdict.outcome as keyof CampaignRecord['outcomes']]++
+        const finding = await this.classify(result).finally(() => this.trying.delete(run))
+        if (finding) this.findings.count(finding, run.seed)
+        this.seeds.learn(listTraits(run), result.activity?.situations ?? [], finding?.count ?? 0)
+      },
+    }
   }
 
-  private startNext(): Promise<void> | undefined {
-    if (this.leftMs <= 0 || this.options.signal.aborted) return undefined
+  private startRepetition(hasRunsLeft: boolean): Promise<void> | undefined {
     const old = this.oldSeeds.shift()
     if (old)
-      return this.findings.awaitRuns(old.finding, () => this.playAgain(old.finding, old.seed))
-    const hasSeedsLeft = this.newSeeds < this.options.mostRuns
+      return this.findings.awaitRuns(old.finding, () => this.runSeedAgain(old.finding, old.seed))
     // Repetitions get at most every second run.
-    const isRepeat = this.turns++ % 2 === 0 || !hasSeedsLeft
-    const finding = isRepeat ? this.findings.chooseRepeat(this.impossible) : undefined
+    const isTurn = this.turns++ % 2 === 0 || !hasRunsLeft
+    const finding = isTurn ? this.findings.chooseRepeat(this.impossible) : undefined
     if (finding) return this.repeat(finding)
-    if (hasSeedsLeft) return this.playNewSeed()
     // A run in progress may still lead to a finding, which then needs its repetitions.
-    return this.trying.size > 0 ? new Promise((resolve) => setTimeout(resolve, 20)) : undefined
+    const mustWait = !hasRunsLeft && this.trying.size > 0
+    return mustWait ? new Promise((resolve) => setTimeout(resolve, 20)) : undefined
   }
 
-  private async playNewSeed(): Promise<void> {
-    const { hunter, record, target, catalog } = this.options
-    this.newSeeds++
-    const { seed, traits } = this.chooser.choose()
-    const says = `seed ${seed}: ${describeRun(drawTrial(target, seed, catalog))}`
-    const { summary, newSituations, violation } = await this.show(says, () => hunter.playSeed(seed))
-    record.outcomes[summary.outcome]++
-    if (summary.outcome === 'failed') this.failure ??= `seed ${seed} failed: ${summary.says}`
-    const finding = violation && (await this.classify(violation))
-    if (finding) this.findings.count(finding, seed)
-    this.chooser.learn(traits, newSituations, finding?.count ?? 0)
-  }
-
-  private async playAgain(finding: CampaignFinding, seed: number): Promise<void> {
-    const { hunter, record } = this.options
+  private async runSeedAgain(finding: CampaignFinding, seed: number): Promise<void> {
+    const { hunt, catalog } = this.options
     if (this.findings.isSeen(finding)) return
     await this.show(`${finding.id}: seed ${seed} again`, async () => {
-      const { violation } = await hunter.playSeed(seed)
-      record.repeats++
-      const cause = violation && (await this.classify(violation))
+      const cause = await this.classify(await this.runAgain(drawRun(hunt, seed, catalog)))
       if (cause) this.findings.confirm(cause, `seed ${seed} shows it again`)
       if (cause?.count === 0) this.findings.count(cause, seed)
     })
   }
 
   private async repeat(finding: CampaignFinding): Promise<void> {
-    const { hunter, record } = this.options
     const run = this.planRepeat(finding)
     if (run === undefined) return
     await this.findings.repeat(finding, () =>
       this.show(`${finding.id}: ${describeRun(run)}`, async () => {
-        const { anomaly, checker } = finding.plan.violates
-        const played = await hunter.replay(run, anomaly, checker)
-        record.repeats++
-        if (typeof played === 'string') return played === 'valid' ? false : undefined
-        if (played.proof.anomaly.type === anomaly) return true
-        const cause = await this.classify(played)
-        this.findings.confirm(cause, `the minimized run of ${finding.id} shows it`)
+        const result = await this.runAgain(run)
+        const isShown = result && reproduces(result.verdict, finding.plan.violates.anomaly)
+        if (isShown !== undefined) return isShown
+        const cause = await this.classify(result)
+        if (cause) this.findings.confirm(cause, `the minimized run of ${finding.id} shows it`)
         // Another violation may have hidden this one.
         return cause === finding || undefined
       }),
     )
   }
 
+  private async runAgain(run: RunRecord): Promise<RunResult | undefined> {
+    const result = await this.search.execute(run)
+    if (result !== undefined) this.options.record.repeats++
+    return result
+  }
+
+  /** The system, its version and the options of the command line are the present ones: one of them may be the fix. */
   private planRepeat(finding: CampaignFinding): RunRecord | undefined {
-    const { record, target, catalog, warn } = this.options
+    const { record, hunt, catalog, warn } = this.options
+    const { system, userSystem, variables, cluster, promise, systemVersion, image } = hunt
     try {
-      return planRepeat(finding, record.nextSeed++, target, catalog)
+      const {
+        systemVersion: _,
+        image: __,
+        promise: ___,
+        machine,
+        ...spec
+      } = specifyFinding(finding.plan, catalog)
+      const drawn = Object.entries(spec.options).filter(
+        ([name]) => !finding.givenOptions.includes(name),
+      )
+      const request = {
+        ...spec,
+        system,
+        cluster,
+        ...defined({ userSystem, variables, promise, systemVersion, image }),
+        ...(machine && { machine: { abilities: machine.abilities } }),
+        options: { ...Object.fromEntries(drawn), ...hunt.options },
+        seed: record.nextSeed++,
+      }
+      return planRun(request, catalog)
     } catch (error) {
       if (!(error instanceof UsageError)) throw error
       this.impossible.add(finding)
@@ -176,30 +202,34 @@ export class Campaign {
     }
   }
 
-  /** Finds the finding of a violation. Minimizes it if none is known; meanwhile the next violation waits, for it may be the same. */
-  private async classify(violation: Violation): Promise<CampaignFinding> {
-    const { hunter, record, target, shrinkMs } = this.options
-    const minimize = async (): Promise<CampaignFinding> => {
-      const hunted = { trials: { length: countRuns(record) }, tookMs: record.tookMs + 1 }
-      const limitMs = Math.max(1, Math.min(shrinkMs, this.leftMs))
-      const kept = await this.show(`minimizing seed ${violation.run.seed}`, () =>
-        hunter.minimize(hunted, violation, limitMs),
+  /**
+   * The finding that a run shows, if any. Minimizes its violation if none is known; meanwhile the next violation waits,
+   * because it may be the same.
+   */
+  private async classify(result: RunResult | undefined): Promise<CampaignFinding | undefined> {
+    const violation = result && findViolation(result)
+    if (violation === undefined) return undefined
+    const { record, hunt, shrinkMs, minimize } = this.options
+    const addFinding = async (): Promise<CampaignFinding> => {
+      const effort = { runs: countRuns(record), tookMs: record.tookMs }
+      const limitMs = Math.max(1, Math.min(shrinkMs, this.search.leftMs))
+      const minimized = await this.show(`minimizing seed ${violation.run.seed}`, () =>
+        minimize(violation, effort, limitMs),
       )
-      return this.findings.add(kept, Object.keys(target.options))
+      return this.findings.add(minimized, Object.keys(hunt.options))
     }
     const find = () => this.findings.findCause(violation)
     this.waiting++
     try {
-      return find() ?? (await this.inTurn(async () => find() ?? minimize()))
+      return find() ?? (await this.inTurn(async () => find() ?? addFinding()))
     } finally {
       this.waiting--
     }
   }
 
   private show<T>(says: string, work: () => Promise<T>): Promise<T> {
-    const entry = { says }
-    this.trying.add(entry)
-    return work().finally(() => this.trying.delete(entry))
+    this.trying.set(work, says)
+    return work().finally(() => this.trying.delete(work))
   }
 
   /** A full disk does not end the campaign: a later attempt saves everything. */
@@ -208,12 +238,12 @@ export class Campaign {
     Object.assign(record, {
       isRunning,
       updatedAt: wallTime().toISOString(),
-      tookMs: Math.round(this.earlierMs + monotonicMs() - this.begunMs),
-      trying: [...this.trying].map(({ says }) => says),
-      workers: isRunning ? listWorkers() : [],
+      tookMs: Math.round(this.earlier.tookMs + this.search.tookMs),
+      trying: isRunning ? [...this.trying.values()] : [],
+      workers: (isRunning && listWorkers?.()) || [],
     })
     addPoint(record)
-    record.runsAnHour = measureRate(record, this.earlierMs)
+    record.runsAnHour = measureRate(record, this.earlier.tookMs)
     const [failure] = failuresOf(() => writeWhole(folder, CAMPAIGN_FILE, JSON.stringify(record)))
     if (failure !== undefined && failure !== this.saveFailure) warn(failure)
     this.saveFailure = failure

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { CampaignFinding } from '../../results/campaign.ts'
 import { loadCatalog } from '../catalog.ts'
-import type { KeptRun } from '../hunt/keep.ts'
-import type { Violation } from '../hunt/violation.ts'
+import type { Finding } from '../minimize/finding.ts'
+import type { Violation } from '../minimize/violation.ts'
 import { Findings } from './findings.ts'
 
 const catalog = await loadCatalog()
@@ -12,10 +12,10 @@ const open = (all: CampaignFinding[] = []) => new Findings(all, catalog, () => {
 const showing = (type: string, ...faults: readonly string[]) =>
   ({
     run: { id: faults.join(), schedule: { episodes: faults.map((fault) => ({ fault })) } },
-    proof: { anomaly: { type } },
+    anomaly: { type },
     verdict: { anomalies: [{ type }] },
     plan: { violates: { summary: type } },
-  }) as unknown as KeptRun & Violation
+  }) as unknown as Finding & Violation
 
 /** Repeats findings as long as they ask for it. @returns the number of runs */
 const repeatAll = async (findings: Findings, play: (nth: number) => boolean | undefined) => {

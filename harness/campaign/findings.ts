@@ -10,8 +10,8 @@ import type { RunRecord } from '../../results/run.ts'
 import { countRunsNeeded, describeAbsence, ERROR_RATE } from '../../results/sequential-test.ts'
 import type { Catalog } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
-import type { KeptRun } from '../hunt/keep.ts'
-import type { Violation } from '../hunt/violation.ts'
+import type { Finding } from '../minimize/finding.ts'
+import type { Violation } from '../minimize/violation.ts'
 
 /** The rate of a finding is known well enough after so many repetitions have shown it. Others get at most so many runs for that. */
 const MEASURED = { violations: 10, runs: 500 }
@@ -58,14 +58,15 @@ export class Findings {
   }
 
   /** The open finding that explains a violation before it is minimized, if there is one. */
-  findCause({ run, proof: { checker, anomaly } }: Violation): CampaignFinding | undefined {
+  findCause({ run, anomaly }: Violation): CampaignFinding | undefined {
     return this.open.find(
-      (one) => showsSame(one, checker, [anomaly.type]) && this.covers(listFaults(run), one.faults),
+      (one) =>
+        showsSame(one, anomaly.checker, [anomaly.type]) && this.covers(listFaults(run), one.faults),
     )
   }
 
   /** Adds a minimized violation: as a new finding, or to the one with its cause. */
-  add({ run, verdict, plan }: KeptRun, givenOptions: readonly string[]): CampaignFinding {
+  add({ run, verdict, plan }: Finding, givenOptions: readonly string[]): CampaignFinding {
     const anomalies = [...new Set(verdict.anomalies.map(({ type }) => type))]
     const faults = listFaults(run)
     const same = [...this.open, ...this.all].find(

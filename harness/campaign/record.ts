@@ -2,9 +2,11 @@
 import { type CampaignRecord, readCampaign } from '../../results/campaign.ts'
 import { defined } from '../../results/defined.ts'
 import { counted } from '../../results/report/text.ts'
+import { optionName, parameterNames } from '../../results/run-parameters.ts'
 import { wallTime } from '../clock.ts'
 import { UsageError } from '../errors.ts'
-import { clusterOf, type HuntTarget } from '../hunt/trial.ts'
+import type { Hunt } from '../hunt/draw.ts'
+import { describeOutcomes } from '../hunt/search.ts'
 import type { Inputs } from '../queue/inputs.ts'
 
 /** A running campaign saves its record every second. After this time without that, it was killed; ms. */
@@ -15,24 +17,22 @@ export const isLive = ({ isRunning, updatedAt }: CampaignRecord): boolean =>
 
 /** Everything that determines the runs, by the names under which a user knows it. */
 export const describeConfiguration = (
-  target: HuntTarget,
+  hunt: Hunt,
   { schism, files, commit }: Inputs,
 ): CampaignRecord['configuration'] => {
-  const { system, workload, faults, nodes, systemVersion, image, timeLimitS, options } = target
+  const parameters = parameterNames.flatMap((name) => {
+    const value = name === 'seed' ? undefined : hunt[name]
+    return value === undefined ? [] : [[optionName(name), String(value)]]
+  })
   const short = Object.entries({ ...files, ...defined({ commit }) }).map(([name, digest]) => [
     name,
     digest.slice(0, 10),
   ])
   return {
-    ...{ system, schism, ...options, ...Object.fromEntries(short) },
-    ...defined({
-      workload,
-      promise: target.promise,
-      faults: faults?.join(','),
-      nodes: nodes?.toString(),
-    }),
-    ...defined({ version: systemVersion, image, cluster: clusterOf(target) }),
-    'time limit': `${timeLimitS} s`,
+    system: hunt.system,
+    schism,
+    ...hunt.options,
+    ...Object.fromEntries([...short, ...parameters]),
   }
 }
 
@@ -50,18 +50,22 @@ export const openRecord = (
   const earlier = readCampaign(folder)
   if (earlier === undefined)
     return {
-      ...{
-        version: 1,
-        name,
-        configuration,
-        updatedAt: '',
-        isRunning: true,
-        tookMs: 0,
-        nextSeed: 1,
-      },
-      outcomes: { valid: 0, violation: 0, unknown: 0, failed: 0 },
-      ...{ repeats: 0, runsAnHour: 0, situations: [], timeline: [], traits: {} },
-      ...{ trying: [], workers: [], findings: [] },
+      version: 1,
+      name,
+      configuration,
+      updatedAt: '',
+      isRunning: true,
+      tookMs: 0,
+      nextSeed: 1,
+      outcomes: { valid: 0, violation: 0, unknown: 0, error: 0 },
+      repeats: 0,
+      runsAnHour: 0,
+      situations: [],
+      timeline: [],
+      traits: {},
+      trying: [],
+      workers: [],
+      findings: [],
     }
   const before = earlier.configuration
   const advice = 'choose another name with --campaign'
@@ -125,10 +129,15 @@ export const describeProgress = (
 ): string => {
   const { outcomes, runsAnHour, situations, findings, repeats } = record
   const since = (name: keyof typeof outcomes): number => outcomes[name] - before.outcomes[name]
+  const counts = {
+    valid: since('valid'),
+    violation: since('violation'),
+    unknown: since('unknown'),
+    error: since('error'),
+  }
   const open = findings.filter(({ state }) => state === 'open').length
   return (
-    `${counted(countRuns(record) - countRuns(before), 'new run')} (${runsAnHour} an hour): ${since('valid')} valid, ` +
-    `${counted(since('violation'), 'violation')}, ${since('unknown')} unknown, ${since('failed')} failed; ` +
+    `${counted(countRuns(record) - countRuns(before), 'new run')} (${runsAnHour} an hour): ${describeOutcomes(counts)}; ` +
     `${counted(repeats - before.repeats, 'repetition')}; ${situations.length} situations; ` +
     `findings: ${open} open, ${findings.length - open} closed`
   )

@@ -1,47 +1,45 @@
 /** Creates the cases of a configuration, with unique names. Stored findings come first. */
 import { existsSync } from 'node:fs'
-import { basename } from 'node:path'
-import { listFindings } from '../../results/finding.ts'
+import { basename, join } from 'node:path'
+import { findingFiles, listFindings } from '../../results/finding.ts'
+import { formatReplayCommand } from '../../results/report/console.ts'
 import { tally } from '../../results/tally.ts'
+import { mapPaths, type UserSystem } from '../../results/user-system.ts'
 import { UsageError } from '../errors.ts'
-import { isSeeded } from '../hunt/finding.ts'
-import { loadFinding, type StoredFinding } from '../hunt/replay.ts'
 import { withOwnWorkloads } from '../judge/own-workloads.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
-import { findDifferences, makeReplayRequest } from '../run/request.ts'
-import { type GivenSystem, type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
-import { type Case, type CaseContext, chooseCluster, planCase, withPlace } from './case.ts'
+import { isSeeded } from '../minimize/finding.ts'
+import { planRun } from '../run/plan.ts'
+import { findDifferences, readFinding, specifyFinding } from '../run/request.ts'
+import { type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
+import { type Case, type CaseContext, chooseCaseCluster, withPlace } from './case.ts'
 import { makeEntryCases } from './entry.ts'
-
-export interface KnownSystem {
-  readonly given: GivenSystem
-  readonly resolved: ResolvedSystem
-}
 
 /** Creates all cases. @throws UsageError naming the place of an impossible case */
 export const makeCases = async (context: CaseContext): Promise<readonly Case[]> => {
   const { source, config } = context
-  const own = new Map<string, KnownSystem>()
+  const own = new Map<string, ResolvedSystem>()
   const cases: Case[] = []
   for (const [nth, entry] of config.runs.entries())
-    for (const given of entry.system)
+    for (const { given, promise } of entry.system)
       await withPlace(`${source}: runs.${nth}`, async () => {
         const workload = entry.workload?.map((one) =>
           looksLikeFile(one) ? context.resolvePath(one) : one,
         )
         const catalog = await withOwnWorkloads(context.catalog, workload ?? [])
-        const known = await resolveKnownSystem(given, { ...context, catalog })
-        own.set(known.resolved.name, known)
-        const ofSystem = typeof given === 'string' ? undefined : given.promise
-        const promise = entry.promise ?? (ofSystem === undefined ? undefined : [ofSystem])
-        cases.push(
-          ...makeEntryCases({ ...entry, workload, promise }, `runs.${nth}`, known, context),
-        )
+        const system = await resolveEntrySystem(given, { ...context, catalog })
+        own.set(system.spec.system, system)
+        const full = {
+          ...entry,
+          workload,
+          promise: entry.promise ?? (promise ? [promise] : undefined),
+        }
+        cases.push(...(await makeEntryCases(full, `runs.${nth}`, system, context)))
       })
   const found: Case[] = []
   for (const folder of listFindingFolders(context))
     await withPlace(`${source}: ${folder}`, async () => {
-      found.push(await makeFindingCase(loadFinding(folder), own, context))
+      found.push(await makeFindingCase(folder, own, context))
     })
   return withUniqueNames([...found, ...cases])
 }
@@ -55,45 +53,66 @@ const listFindingFolders = ({ source, config, resolvePath }: CaseContext): reado
   })
 }
 
-const resolveKnownSystem = async (
-  given: GivenSystem,
-  context: CaseContext,
-): Promise<KnownSystem> => {
-  const { catalog, resolvePath, warn } = context
-  const moved = movePaths(given, resolvePath)
-  const resolved = await resolveSystem(moved, { catalog, folder: process.cwd() })
-  for (const line of resolved.remarks) warn(line)
-  return { given: moved, resolved }
+const resolveEntrySystem = async (
+  given: UserSystem,
+  { catalog, resolvePath, warn }: CaseContext,
+): Promise<ResolvedSystem> => {
+  const system = await resolveSystem(movePaths(given, resolvePath), {
+    catalog,
+    folder: process.cwd(),
+  })
+  for (const line of system.remarks) warn(line)
+  return system
 }
 
 /** Paths in the configuration begin at its folder. */
-const movePaths = (given: GivenSystem, resolvePath: CaseContext['resolvePath']): GivenSystem => {
+const movePaths = (given: UserSystem, resolvePath: CaseContext['resolvePath']): UserSystem => {
   if (typeof given === 'string') return looksLikeFile(given) ? resolvePath(given) : given
-  if ('program' in given && existsSync(resolvePath(given.program)))
-    return { ...given, program: resolvePath(given.program) }
-  if (!('compose' in given)) return given
+  if (!('program' in given)) return mapPaths(given, resolvePath)
+  const file = resolvePath(given.program)
+  return existsSync(file) ? { ...given, program: file } : given
+}
+
+/** A finding of a user's system runs on the system of that name in the configuration. */
+const makeFindingCase = async (
+  folder: string,
+  own: ReadonlyMap<string, ResolvedSystem>,
+  context: CaseContext,
+): Promise<Case> => {
+  const plan = readFinding(join(folder, findingFiles.plan))
+  if (plan === undefined) throw new UsageError('not a finding')
+  const system =
+    own.get(plan.system) ??
+    (await resolveSystem(requireName(plan.system), { catalog: context.catalog, folder }))
+  const { catalog, spec } = system
+  for (const difference of findDifferences(plan, catalog)) context.warn(`${folder}: ${difference}`)
+  const { anomaly, others = [] } = plan.violates
+  const isSimulated = (plan.cluster ?? 'sim') === 'sim'
+  const request = {
+    ...specifyFinding(plan, catalog),
+    ...spec,
+    cluster: await chooseCaseCluster(system, plan.machine && 'vm', isSimulated, context),
+    ...(isSeeded(plan) && { expect: [anomaly, ...others].join(',') }),
+  }
+  const run = planRun(request, catalog)
   return {
-    ...given,
-    compose: given.compose.map(resolvePath),
-    envFiles: (given.envFiles ?? []).map(resolvePath),
+    name: `finding ${plan.system} ${basename(folder)}`,
+    place: folder,
+    run: {
+      ...run,
+      command: `${formatReplayCommand(folder)}${run.cluster === 'docker' ? ' --cluster docker' : ''}`,
+    },
+    faults: run.faults.join(',') || 'none',
+    finding: plan,
   }
 }
 
-const makeFindingCase = async (
-  finding: StoredFinding,
-  own: ReadonlyMap<string, KnownSystem>,
-  context: CaseContext,
-): Promise<Case> => {
-  const { plan, folder } = finding
-  const { given, resolved } =
-    own.get(plan.system) ?? (await resolveKnownSystem(plan.system, context))
-  for (const difference of findDifferences(plan, resolved.catalog))
-    context.warn(`${folder}: ${difference}`)
-  const expect = isSeeded(plan) ? { expect: plan.violates.anomaly } : {}
-  const request = { ...makeReplayRequest(finding, resolved.catalog), ...expect }
-  const name = `finding ${plan.system} ${basename(folder)}`
-  const cluster = chooseCluster(resolved, plan.machine && 'vm', 'sim', context)
-  return planCase({ name, place: folder, given, request, cluster, finding }, resolved)
+/** A finding may come from anywhere, so only the configuration may name a file to load. */
+const requireName = (system: string): string => {
+  if (!looksLikeFile(system)) return system
+  throw new UsageError(
+    `system ${system}: expected the name of a system in "runs" or in "schism list"`,
+  )
 }
 
 /** Appends the place, and if necessary a number, to names that occur more than once. */

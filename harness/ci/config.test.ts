@@ -58,20 +58,24 @@ describe('a configuration', () => {
     })
     expect(cases).toHaveLength(24 + 2 + 2)
     expect(new Set(cases.map(({ name }) => name)).size).toBe(28)
-    expect(cases.map(({ request }) => request.seed).slice(0, 4)).toEqual([5, 6, 7, 5])
+    expect(cases.map(({ run }) => run.seed).slice(0, 4)).toEqual([5, 6, 7, 5])
     expect(cases[3]).toMatchObject({
       name: 'raft register kill,pause seed 5',
       faults: 'kill,pause',
     })
     expect(cases[24]).toMatchObject({
       name: 'raft no faults bug=RA3 snapshot-after=10 seed 8 (runs.1)',
-      request: { timeLimitS: 90, options: { bug: 'RA3', 'snapshot-after': '10' }, rate: 200 },
-      command: expect.stringContaining('--option bug=RA3'),
-      workload: 'register',
+      run: {
+        timeLimitS: 90,
+        options: { bug: 'RA3', 'snapshot-after': '10' },
+        rate: 200,
+        command: expect.stringContaining('--option bug=RA3'),
+        workload: 'register',
+      },
     })
     expect(cases[27]).toMatchObject({
       faults: 'flapping-leader',
-      request: { nodes: 5, operationTimeoutMs: 500, expect: '' },
+      run: { nodes: 5, operationTimeoutMs: 500, expect: '' },
     })
   })
 
@@ -84,12 +88,12 @@ describe('a configuration', () => {
       warn: () => {},
     })
     const [last] = cases.slice(-1)
-    expect(last).toMatchObject({ cluster: 'docker', place: 'runs.0' })
+    expect(last).toMatchObject({ run: { cluster: 'docker' }, place: 'runs.0' })
     const known = cases.slice(0, -1)
-    expect(known.every(({ finding, cluster }) => finding !== undefined && cluster === 'sim')).toBe(
+    expect(known.every(({ finding, run }) => finding !== undefined && run.cluster === 'sim')).toBe(
       true,
     )
-    const expected = (name: string) => known.find((one) => one.name === name)?.request.expect
+    const expected = (name: string) => known.find((one) => one.name === name)?.run.expect
     expect(expected('finding raft RA3')).toBe('stale-read')
     expect(expected('finding primary-backup set-lost-1121')).toBeUndefined()
   })
@@ -102,8 +106,7 @@ describe('a configuration', () => {
       resolvePath: (path) => join(findings, path),
     })
     expect(one).toMatchObject({
-      cluster: 'sim',
-      request: { seed: 4, nodes: 3, timeLimitS: 2, options: { bug: 'RA3' } },
+      run: { cluster: 'sim', seed: 4, nodes: 3, timeLimitS: 2, options: { bug: 'RA3' } },
     })
   })
 
@@ -114,7 +117,7 @@ describe('a configuration', () => {
     const clusters = async (hasEngine: boolean) => {
       const around = { source: 'c.json', catalog, resolvePath: () => '', warn: () => {} }
       const cases = await makeCases({ ...around, config, hasEngine })
-      return cases.map(({ cluster }) => cluster)
+      return cases.map(({ run }) => run.cluster)
     }
     expect(await clusters(true)).toEqual(['docker', 'docker', 'docker'])
     expect(await clusters(false)).toEqual(['docker', 'sim', 'docker'])
@@ -135,7 +138,7 @@ describe('errors are one line', () => {
     [{ runs: [{}] }, 'runs.0.system: expected string or object, found nothing'],
     [
       { runs: [{ ...run, timeLimit: 'soon' }] },
-      'runs.0.timeLimit: expected a duration from 1s to 24h, such as 30s or 5m',
+      'runs.0.timeLimit: expected a duration from 1s to 1d, such as 30s or 5m',
     ],
     [{ runs: [run], budget: -1 }, /^budget: /],
     [{ runs: [{ ...run, seeds: 0 }] }, /^runs\.0\.seeds: /],
@@ -165,7 +168,7 @@ describe('errors are one line', () => {
       /runs\.0\.expect: expected violation or violation:ANOMALY/,
     ],
     [
-      { runs: [{ ...run, faults: 'kill', plan: 'x.json' }] },
+      { runs: [{ ...run, faults: 'kill', plan: relative(folder, ofRaft) }] },
       'runs.0: plan and faults cannot be combined: choose one',
     ],
     [{ runs: [{ ...run, plan: 'nowhere.json' }] }, /runs\.0: .*nowhere\.json: cannot be read/],
@@ -175,7 +178,7 @@ describe('errors are one line', () => {
     ],
     [
       { runs: [{ system: 'etcd', cluster: 'sim' }] },
-      'runs.0: cluster sim: cannot simulate etcd, only the reference systems in "schism list"',
+      'runs.0: --cluster sim: cannot simulate etcd, only the reference systems in "schism list"',
     ],
     [{ runs: [{ system: './nowhere.ts' }] }, /runs\.0: .*nowhere\.ts: no such file/],
     [{ runs: [run], findings: 'nowhere' }, 'findings: nowhere: no such folder'],

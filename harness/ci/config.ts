@@ -4,15 +4,19 @@
  * test`.
  */
 import { z } from 'zod'
-import { durationMs } from '../../results/duration.ts'
+import type { OptionDeclaration } from '../../checkers/options.ts'
+import { parseOption } from '../../checkers/options.ts'
 import {
   type EntryName,
   entryName,
   LARGEST_SEED,
   type ParameterName,
   parameterNames,
-  runParameters,
-} from '../../results/run-spec.ts'
+  parseParameter,
+  type RunParameters,
+  type runParameters,
+} from '../../results/run-parameters.ts'
+import { composeSystem, hostsSystem, programSystem } from '../../results/user-system.ts'
 import { suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { WorkloadName } from '../plugin/names.ts'
@@ -27,62 +31,100 @@ type OneOrMore<T extends z.ZodType> = z.ZodType<
 const oneOrMore = <T extends z.ZodType>(one: T): OneOrMore<T> =>
   z.union([one.transform((value) => [value]), z.array(one).min(1)]) as unknown as OneOrMore<T>
 
-/** Accepts text such as `90s` or `10m`, or seconds; returns ms. */
-const duration = z
-  .union([z.number().positive(), z.string()], { error: 'expected a duration such as 60s or 5m' })
-  .transform((value, context) => {
-    const ms = durationMs(value)
-    if (ms !== undefined) return ms
-    context.addIssue({ code: 'custom', message: 'expected a duration such as 60s or 5m' })
+/** Accepts what the command line accepts; numbers and flags also without quotes. */
+const parsedAs = <Value>(parse: (text: string) => { value: unknown } | { problem: string }) =>
+  z.unknown().transform((given, context) => {
+    const isPlain = ['string', 'number', 'boolean'].includes(typeof given)
+    const parsed = parse(isPlain ? String(given) : '')
+    if ('value' in parsed) return parsed.value as Value
+    context.addIssue({ code: 'custom', message: parsed.problem })
     return z.NEVER
   })
 
-const whole = (from: number, to: number) => z.number().int().min(from).max(to)
+const budget = { type: 'duration', unit: 'ms', min: 1, max: 24 * 86_400_000, summary: '' } as const
 
-const composeFields = {
-  compose: oneOrMore(z.string()),
-  envFiles: z.array(z.string()).exactOptional(),
-  services: oneOrMore(z.string()),
-  client: z.string(),
-  helpers: z.array(z.string()).exactOptional(),
-  port: whole(1, 65_535).exactOptional(),
-  promise: z.string().exactOptional(),
-  name: z.string().exactOptional(),
-  askLeader: z.boolean().exactOptional(),
-}
+/** Settings that the command line can override. */
+export const ciSettings = {
+  unfinished: {
+    type: 'choice',
+    choices: ['unknown', 'pass'],
+    summary: 'result of tests that did not fit into the budget',
+    usually: 'unknown',
+  },
+  retries: {
+    type: 'integer',
+    min: 0,
+    max: 20,
+    summary: 'retries after an infrastructure failure',
+    usually: '2',
+  },
+  again: {
+    type: 'integer',
+    min: 0,
+    max: 1000,
+    summary: 'repeat each violation this many times to see how reliably it occurs',
+    usually: '3',
+  },
+} as const satisfies Readonly<Record<string, OptionDeclaration>>
 
-const { promise, name } = composeFields
-const programFields = { program: z.string(), workload: z.string(), promise, name }
+const whole = ({ min, max }: { readonly min: number; readonly max: number }) =>
+  z.number().int().min(min).max(max)
 
-type Given = typeof runParameters
-/** Parameters of an entry. Seeds can also be given as a number of seeds. */
-type EntryParameter = Exclude<ParameterName, 'seed'>
+const seed = whole({ min: 0, max: LARGEST_SEED })
 
-/** All parameters of a run. A list creates a run for each value. */
+const promise = { promise: z.string().exactOptional() }
+const systemKinds = [
+  composeSystem.extend({
+    compose: oneOrMore(z.string()),
+    services: oneOrMore(z.string()),
+    ...promise,
+  }),
+  programSystem.extend(promise),
+  hostsSystem.extend({ hosts: oneOrMore(z.string()), ...promise }),
+] as const
+
+/** A user's system may state its promise, which is a parameter of its runs. */
+const entrySystem = z.union([z.string(), ...systemKinds]).transform((system) => {
+  if (typeof system === 'string') return { given: system, promise: undefined }
+  const { promise, ...given } = system
+  return { given, promise }
+})
+
+/** What a configuration may write for a parameter. */
+type Written<Name extends ParameterName, D = (typeof runParameters)[Name]> = Name extends 'workload'
+  ? WorkloadName | `${string}/${string}`
+  : D extends { readonly choices: readonly (infer Choice)[] }
+    ? Choice
+    : D extends { readonly type: 'flag' }
+      ? boolean
+      : D extends { readonly type: 'text' }
+        ? string
+        : D extends { readonly type: 'duration' }
+          ? string | number
+          : number
+
+/** All parameters of a run but the seed. A list creates a run for each value. */
 const parameterFields = Object.fromEntries(
   parameterNames
     .filter((name) => name !== 'seed')
-    .map((name) => [entryName(name), oneOrMore(runParameters[name].given).optional()]),
+    .map((name) => {
+      const one = parsedAs((text) => parseParameter(name, text))
+      return [entryName(name), oneOrMore(one).optional()]
+    }),
 ) as unknown as {
-  readonly [Name in EntryParameter as EntryName<Name>]: z.ZodOptional<
-    OneOrMore<
-      Name extends 'workload'
-        ? z.ZodType<string, WorkloadName | `${string}/${string}`>
-        : Given[Name]['given']
-    >
+  readonly [Name in Exclude<ParameterName, 'seed'> as EntryName<Name>]: z.ZodOptional<
+    OneOrMore<z.ZodType<NonNullable<RunParameters[Name]>, Written<Name>>>
   >
 }
 
 const entryFields = {
-  /** A system from `schism list`, the path of a file that exports one, services of a compose file, or a Maelstrom program. */
-  system: oneOrMore(
-    z.union([z.string(), z.strictObject(composeFields), z.strictObject(programFields)]),
-  ),
+  /** A system from `schism list`, the path of a file that exports one, services of a compose file, a program, or hosts. */
+  system: oneOrMore(entrySystem),
   ...parameterFields,
   /** Schedule files, as for `--plan`. */
   plan: oneOrMore(z.string()).optional(),
   /** The number of seeds, starting at the first seed, or a list of seeds. */
-  seeds: z.union([whole(1, 100_000), z.array(whole(0, LARGEST_SEED)).min(1)]).optional(),
+  seeds: z.union([whole({ min: 1, max: 100_000 }), z.array(seed).min(1)]).optional(),
   options: z
     .record(
       z.string(),
@@ -99,17 +141,19 @@ const configFields = {
   /** Folders of findings to replay first. */
   findings: oneOrMore(z.string()).optional(),
   /** Time limit for all cases; default: none. */
-  budget: duration.optional(),
+  budget: (
+    parsedAs((text) => parseOption(budget, text)) as z.ZodType<number, string | number>
+  ).optional(),
   /** The result of cases that did not fit into the budget. */
-  unfinished: z.enum(['unknown', 'pass']).default('unknown'),
+  unfinished: z.enum(ciSettings.unfinished.choices).default('unknown'),
   /** Number of parallel cases. Default: one per core in simulations, one with containers. */
-  jobs: whole(1, 256).optional(),
+  jobs: whole({ min: 1, max: 256 }).optional(),
   /** Retries after an infrastructure failure. */
-  retries: whole(0, 20).default(2),
+  retries: whole(ciSettings.retries).default(2),
   /** How often to repeat the schedule of a violation. */
-  again: whole(0, 1000).default(3),
+  again: whole(ciSettings.again).default(3),
   /** The first seed of entries that give only a number of seeds. */
-  seed: whole(0, LARGEST_SEED).default(1),
+  seed: seed.default(1),
   /**
    * Default cluster for entries. `auto`: containers if an engine is available, otherwise the simulation if possible.
    */
@@ -162,5 +206,7 @@ const unknownKey = (
 
 const fieldsAt = (place: readonly PropertyKey[]): object => {
   if (place[0] !== 'runs') return configFields
-  return place.includes('system') ? composeFields : entryFields
+  return place.includes('system')
+    ? Object.assign({}, ...systemKinds.map(({ shape }) => shape))
+    : entryFields
 }

@@ -1,35 +1,47 @@
 /** Creates the cases of a configuration entry: one run for each combination of its values. */
-import { entryName, parameterNames, type RunSpec } from '../../results/run-spec.ts'
-import { makeRequest, type TestRequest } from '../run/request.ts'
-import type { GivenSystem, ResolvedSystem } from '../user-systems/resolve.ts'
-import { type Case, type CaseContext, chooseCluster, planCase } from './case.ts'
+import { entryName, parameterNames, type RunParameters } from '../../results/run-parameters.ts'
+import { planRun } from '../run/plan.ts'
+import { makeRequest, type RunRequest, readFinding } from '../run/request.ts'
+import type { ResolvedSystem } from '../user-systems/resolve.ts'
+import { type Case, type CaseContext, chooseCaseCluster, describeFaults } from './case.ts'
 import type { Entry } from './config.ts'
 
 /** @throws UsageError for an impossible case */
-export const makeEntryCases = (
+export const makeEntryCases = async (
   entry: Entry,
   place: string,
-  { given, resolved }: { readonly given: GivenSystem; readonly resolved: ResolvedSystem },
+  system: ResolvedSystem,
   context: CaseContext,
-): readonly Case[] => {
+): Promise<readonly Case[]> => {
   const { config, resolvePath, warn } = context
-  const plans = entry.plan?.map(resolvePath) ?? [undefined]
-  return plans.flatMap((planFile) =>
-    listCombinations(entry).flatMap((parameters) => {
-      const asked = { system: resolved, options: entry.options ?? {}, planFile }
-      const request = makeRequest({ ...asked, parameters, seed: config.seed, warn })
-      return listSeeds(entry, request.seed).map((seed) => {
-        const cluster = chooseCluster(resolved, parameters.cluster, 'docker', context)
-        const name = nameCase({ ...request, seed }, entry)
-        return planCase({ name, place, given, request: { ...request, seed }, cluster }, resolved)
+  const { options = {} } = entry
+  const cases: Case[] = []
+  for (const planFile of entry.plan?.map(resolvePath) ?? [undefined])
+    for (const parameters of listCombinations(entry)) {
+      const isOfMachine = planFile !== undefined && readFinding(planFile)?.machine !== undefined
+      const asked = parameters.cluster ?? (isOfMachine ? 'vm' : undefined)
+      const cluster = await chooseCaseCluster(system, asked, false, context)
+      const first = makeRequest({
+        system,
+        cluster,
+        parameters,
+        options,
+        planFile,
+        seed: config.seed,
+        warn,
       })
-    }),
-  )
+      for (const seed of listSeeds(entry, first.seed)) {
+        const request = { ...first, seed }
+        const run = planRun(request, system.catalog)
+        cases.push({ name: nameCase(request, entry), place, run, faults: describeFaults(request) })
+      }
+    }
+  return cases
 }
 
 /** All combinations of the values that the entry lists. */
-const listCombinations = (entry: Entry): readonly Partial<RunSpec>[] =>
-  parameterNames.reduce<readonly Partial<RunSpec>[]>(
+const listCombinations = (entry: Entry): readonly Partial<RunParameters>[] =>
+  parameterNames.reduce<readonly Partial<RunParameters>[]>(
     (all, name) => {
       const values = name === 'seed' ? undefined : entry[entryName(name)]
       if (values === undefined) return all
@@ -42,8 +54,8 @@ const listSeeds = ({ seeds = 1 }: Entry, first: number): readonly number[] =>
   typeof seeds === 'number' ? Array.from({ length: seeds }, (_, nth) => first + nth) : seeds
 
 /** Names a case by the parameters in which the cases of its entry differ. */
-const nameCase = (request: TestRequest, entry: Entry): string => {
-  const { system, workload, nodes, template, planFile, faults, seed } = request
+const nameCase = (request: RunRequest, entry: Entry): string => {
+  const { system, workload, nodes, template, planFile, faults = [], seed } = request
   const named = ['workload', 'template', 'faults', 'cluster', 'nodes', 'expect', 'seed']
   const listed = parameterNames.flatMap((name) => {
     const values = name === 'seed' ? [] : (entry[entryName(name)] ?? [])

@@ -3,8 +3,9 @@ import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lineOf } from '../../results/ci/console.ts'
 import { type CaseRecord, type CiRecord, ciFiles } from '../../results/ci/record.ts'
+import type { Outcome, Reason } from '../../results/outcome.ts'
 import { attempt, writeWhole } from '../../results/store.ts'
-import { failuresOf } from '../errors.ts'
+import { classifyError } from '../classify-error.ts'
 import type { Progress } from '../run/progress.ts'
 
 /** Each JSON line also contains `version` and `tMs`, the time since the start. */
@@ -34,7 +35,7 @@ export type CiEvent =
       readonly event: 'again'
       readonly name: string
       readonly nth: number
-      readonly outcome: string
+      readonly outcome: Outcome
     }
   | { readonly event: 'case-end'; readonly case: CaseRecord }
   | {
@@ -45,7 +46,7 @@ export type CiEvent =
 
 export class Events {
   /** The first error when writing the event file. A full disk must not affect the runs. */
-  failure: string | undefined
+  failure: Reason | undefined
   private readonly path: string
 
   /** @param print also receives each line */
@@ -69,10 +70,11 @@ export class Events {
 
   private write(line: string): void {
     if (this.failure !== undefined) return
-    const [failure] = failuresOf(() =>
-      attempt(this.path, 'cannot be written', () => appendFileSync(this.path, line)),
-    )
-    this.failure = failure
+    try {
+      attempt(this.path, 'cannot be written', () => appendFileSync(this.path, line))
+    } catch (error) {
+      this.failure = classifyError(error)
+    }
   }
 }
 

@@ -1,24 +1,28 @@
 /** What a matrix comes to in which nothing was run. */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { summary } from '../../results/ci/summary.ts'
+import { Progress } from '../run/progress.ts'
 import { type CiOptions, readConfig } from './config.ts'
-import { playMatrix } from './matrix.ts'
-import { caseOf, requestOf } from './testing/cases.ts'
+import { runMatrix } from './matrix.ts'
+import { caseOf, resultOf } from './testing/cases.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-matrix-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const play = (names: readonly string[], matrix: number, given: Partial<CiOptions> = {}) =>
-  playMatrix({
+  runMatrix({
     source: 'c.json',
     config: readConfig('c.json', { runs: [{ system: 'raft' }], ...given }),
-    cases: names.map((name) => caseOf(name, { request: requestOf({ timeLimitS: 600 }) })),
-    matrix,
+    cases: names.map((name) => caseOf(name, { timeLimitS: 600 })),
+    all: Array(matrix).fill(caseOf('any')),
+    shard: undefined,
+    executor: { concurrency: () => 1, backlog: () => 1, run: async () => resultOf('valid') },
     folder,
-    quiet: 'quiet',
+    progress: new Progress('quiet'),
     print: () => {},
     signal: new AbortController().signal,
   })
@@ -26,8 +30,8 @@ const play = (names: readonly string[], matrix: number, given: Partial<CiOptions
 test('a matrix in which no case ran is unknown, even if cases may be left out', async () => {
   const record = await play(['a', 'b'], 2, { budget: '1s', unfinished: 'pass' })
   expect(record.cases.map(({ result, code }) => [result, code])).toEqual([
-    ['not-run', 0],
-    ['not-run', 0],
+    ['not-run', 2],
+    ['not-run', 2],
   ])
   expect(record.code).toBe(2)
   // 620 s each.
@@ -38,7 +42,7 @@ test('a matrix in which no case ran is unknown, even if cases may be left out', 
 test('a matrix without cases is unknown, but an empty shard is valid', async () => {
   expect(await play([], 0)).toMatchObject({
     code: 2,
-    problems: [expect.stringMatching(/has no cases/)],
+    problems: [{ code: 'not-run' }],
   })
   expect(await play([], 5)).toMatchObject({ code: 0, problems: [] })
 })

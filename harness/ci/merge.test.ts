@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import type { CiRecord } from '../../results/ci/record.ts'
+import type { CaseRecord, CiRecord } from '../../results/ci/record.ts'
 import { caseOf, ended, recordOf } from '../../results/ci/testing/sample.ts'
 import { mergeRecords, readRecords } from './merge.ts'
 
@@ -31,35 +31,35 @@ describe('merged shards', () => {
   })
 
   test('return the worst exit code, a violation above all', () => {
-    const codeOf = (...codes: number[]): number =>
+    const interrupted = { ...ended.unknown, outcome: 'interrupted' } as const
+    const codeOf = (...endings: Partial<CaseRecord>[]): number =>
       mergeRecords(
-        codes.map((code, at) =>
-          stored(
-            `${at}`,
-            shard(at + 1, codes.length, { code, cases: [caseOf({ ...ended.unknown, code })] }),
-          ),
+        endings.map((ending, at) =>
+          stored(`${at}`, shard(at + 1, endings.length, { cases: [caseOf(ending)] })),
         ),
         folder,
       ).code
-    expect(codeOf(2, 253, 1, 0)).toBe(1)
-    expect(codeOf(0, 2, 253)).toBe(253)
-    expect(codeOf(0, 2)).toBe(2)
-    expect(codeOf(0, 130, 2)).toBe(130)
+    expect(codeOf(ended.unknown, ended.error, ended.violation, {})).toBe(1)
+    expect(codeOf({}, ended.unknown, ended.error)).toBe(253)
+    expect(codeOf({}, ended.unknown)).toBe(2)
+    expect(codeOf({}, interrupted, ended.unknown)).toBe(130)
   })
 
   test('report a missing shard as an error', () => {
     const record = mergeRecords([stored('a', shard(1, 3)), stored('c', shard(3, 3))], folder)
     expect(record).toMatchObject({
       code: 253,
-      problems: ['schism.config.ts: shard 2 of 3 is missing, so its results are unknown'],
+      problems: [
+        { message: 'schism.config.ts: shard 2 of 3 is missing, so its results are unknown' },
+      ],
     })
   })
 
   test('of several matrices report the missing shards of each', () => {
     const whole = [1, 2].map((index) => stored(`a${index}`, shard(index, 2)))
     const half = stored('b1', shard(1, 2, { config: 'nightly.json' }))
-    expect(mergeRecords([...whole, half], folder).problems).toEqual([
-      'nightly.json: shard 2 of 2 is missing, so its results are unknown',
+    expect(mergeRecords([...whole, half], folder).problems).toMatchObject([
+      { message: 'nightly.json: shard 2 of 2 is missing, so its results are unknown' },
     ])
   })
 

@@ -4,10 +4,17 @@
  */
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
-import { type CaseRecord, type CiRecord, ciFiles, readCiRecord } from '../../results/ci/record.ts'
+import {
+  type CaseRecord,
+  type CiRecord,
+  ciFiles,
+  listConclusions,
+  readCiRecord,
+} from '../../results/ci/record.ts'
 import { foldersOf } from '../../results/finding.ts'
-import { exitCodes, UsageError } from '../errors.ts'
-import { worstExitCode } from './verdict.ts'
+import { exitCodeOf, type Reason } from '../../results/outcome.ts'
+import { UsageError } from '../errors.ts'
+import { conclusionFields } from './case-record.ts'
 
 /** A record with its folder. */
 export interface StoredCi {
@@ -32,8 +39,17 @@ export const mergeRecords = (all: readonly StoredCi[], folder: string): CiRecord
   const [first] = records
   if (first === undefined) throw new UsageError('nothing to merge')
   const cases = withoutDuplicates(all.flatMap((stored) => collectCases(stored, folder)))
-  const problems = [...records.flatMap((record) => record.problems), ...findMissingShards(records)]
-  const matrix = Math.max(...records.map((record) => record.matrix))
+  const configs = [...new Set(records.map(({ config }) => config))]
+  const byConfig = configs.map((config) => records.filter((record) => record.config === config))
+  const problems = [...records.flatMap((record) => record.problems), ...byConfig.flatMap(findGaps)]
+  const matrix = byConfig.reduce(
+    (sum, parts) => sum + Math.max(...parts.map((one) => one.matrix)),
+    0,
+  )
+  const unfinished: CiRecord['unfinished'] = records.every((one) => one.unfinished === 'pass')
+    ? 'pass'
+    : 'unknown'
+  const results = { matrix, unfinished, problems, cases: [...cases] }
   const needed = records.flatMap(({ neededMs }) => neededMs ?? [])
   return {
     version: 1,
@@ -41,25 +57,21 @@ export const mergeRecords = (all: readonly StoredCi[], folder: string): CiRecord
     startedAt: records.map(({ startedAt }) => startedAt).toSorted()[0]!,
     tookMs: Math.max(...records.map(({ tookMs }) => tookMs)),
     host: [...new Set(records.map(({ host }) => host))].join(' '),
-    config: [...new Set(records.map(({ config }) => config))].join(' '),
-    matrix,
+    config: configs.join(' '),
     ...(first.budgetMs === undefined ? {} : { budgetMs: first.budgetMs }),
     ...(needed.length === 0 ? {} : { neededMs: Math.max(...needed) }),
-    problems,
-    code: worstExitCode(
-      ...cases.map(({ code }) => code),
-      ...records.map(({ code }) => code),
-      problems.length > 0 ? exitCodes.environment : exitCodes.valid,
-    ),
-    cases: [...cases],
+    code: exitCodeOf(listConclusions(results)),
+    ...results,
   }
 }
 
-/** Returns the cases with run paths relative to another folder. */
+/** Returns the cases with run paths relative to another folder. Only their outcomes decide how they count. */
 const collectCases = ({ folder: from, record }: StoredCi, folder: string): readonly CaseRecord[] =>
-  record.cases.map((one) =>
-    one.run === undefined ? one : { ...one, run: relative(folder, resolve(from, one.run)) },
-  )
+  record.cases.map((one) => ({
+    ...one,
+    ...conclusionFields(one),
+    ...(one.run !== undefined && { run: relative(folder, resolve(from, one.run)) }),
+  }))
 
 /** Numbers duplicate cases, which occur if a shard ran twice. All of them count. */
 const withoutDuplicates = (cases: readonly CaseRecord[]): readonly CaseRecord[] => {
@@ -71,15 +83,18 @@ const withoutDuplicates = (cases: readonly CaseRecord[]): readonly CaseRecord[] 
   })
 }
 
-/** Finds missing shards, separately for each configuration. */
-const findMissingShards = (records: readonly CiRecord[]): readonly string[] =>
-  [...new Set(records.map(({ config }) => config))].flatMap((config) => {
-    const parts = records.filter((record) => record.config === config)
-    const of = Math.max(...parts.map(({ shard }) => shard?.of ?? 1))
-    if (of === 1) return []
-    const there = new Set(parts.map(({ shard }) => shard?.index))
-    const gone = Array.from({ length: of }, (_, nth) => nth + 1).filter((nth) => !there.has(nth))
-    return gone.map(
-      (nth) => `${config}: shard ${nth} of ${of} is missing, so its results are unknown`,
-    )
-  })
+/** Finds out whether the records of one configuration together have every test of one matrix. */
+const findGaps = (parts: readonly CiRecord[]): readonly Reason[] => {
+  const { config, matrix } = parts[0]!
+  const gap = (what: string): Reason => ({ code: 'infrastructure', message: `${config}: ${what}` })
+  const matrices = parts.map((one) => [one.matrix, one.matrixDigest, one.shard?.of].join())
+  if (new Set(matrices).size > 1)
+    return [gap('the shards are of different matrices, so some tests may be in none of them')]
+  const of = parts[0]!.shard?.of ?? 1
+  const there = new Set(parts.map(({ shard }) => shard?.index ?? 1))
+  const gone = Array.from({ length: of }, (_, nth) => nth + 1).filter((nth) => !there.has(nth))
+  if (gone.length > 0)
+    return gone.map((nth) => gap(`shard ${nth} of ${of} is missing, so its results are unknown`))
+  const { size } = new Set(parts.flatMap(({ cases }) => cases.map(({ name }) => name)))
+  return size < matrix ? [gap(`the shards have only ${size} of ${matrix} tests`)] : []
+}

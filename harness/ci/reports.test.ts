@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeEach, expect, test, vi } from 'vitest'
 import { SUMMARY_BYTES } from '../../results/ci/summary.ts'
 import { caseOf, ended, recordOf } from '../../results/ci/testing/sample.ts'
+import { exitCodeOf } from '../../results/outcome.ts'
 import { Progress } from '../run/progress.ts'
 import { Events } from './events.ts'
 import { publishReports } from './reports.ts'
@@ -25,16 +26,18 @@ test('an unwritable report is an error for a valid matrix, but a violation outra
   mkdirSync(join(folder, 'junit.xml', 'x'), { recursive: true })
   const page = join(folder, 'no', 'where.md')
   const env = { GITHUB_STEP_SUMMARY: page }
-  expect(publishReports(recordOf([caseOf()]), folder, 'text', env)).toBe(253)
+  expect(exitCodeOf(publishReports(recordOf([caseOf()]), folder, 'text', env))).toBe(253)
   expect(said).toEqual([
     expect.stringMatching(/^schism: .*junit\.xml cannot be written: /),
     expect.stringMatching(/^schism: .*where\.md cannot be written: no such file or folder$/),
   ])
   for (const name of ['ci.json', 'results.tap', 'summary.md'])
     expect(existsSync(join(folder, name))).toBe(true)
-  expect(publishReports(recordOf([caseOf(ended.violation)], { code: 1 }), folder, 'text', {})).toBe(
-    1,
-  )
+  expect(
+    exitCodeOf(
+      publishReports(recordOf([caseOf(ended.violation)], { code: 1 }), folder, 'text', {}),
+    ),
+  ).toBe(1)
 })
 
 test('the summary of a step respects the size limit', () => {
@@ -63,7 +66,9 @@ test('unwritable events do not end the run, and are still printed', () => {
   events.emit({ event: 'begin', cases: 1, matrix: 1 })
   rmSync(own, { recursive: true })
   events.emit({ event: 'retry', name: 'a', nth: 1, reason: 'b' })
-  expect(events.failure).toMatch(/events\.ndjson cannot be written: no such file or folder/)
+  expect(events.failure?.message).toMatch(
+    /events\.ndjson cannot be written: no such file or folder/,
+  )
   expect(lines.map((line) => JSON.parse(line).event)).toEqual(['begin', 'retry'])
   expect(existsSync(own)).toBe(false)
   expect(readFileSync(join(folder, 'ci.json'), 'utf8')).toContain('"version": 1')

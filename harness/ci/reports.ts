@@ -6,12 +6,12 @@ import { appendFileSync, existsSync, mkdirSync, statSync } from 'node:fs'
 import { annotations } from '../../results/ci/annotations.ts'
 import { ciReport } from '../../results/ci/console.ts'
 import { junit } from '../../results/ci/junit.ts'
-import { type CiRecord, ciFiles } from '../../results/ci/record.ts'
+import { type CiRecord, ciFiles, listConclusions } from '../../results/ci/record.ts'
 import { SUMMARY_BYTES, summary } from '../../results/ci/summary.ts'
 import { tap } from '../../results/ci/tap.ts'
+import { type Conclusion, conclude, type Reason } from '../../results/outcome.ts'
 import { attempt, writeWhole } from '../../results/store.ts'
-import { type ExitCode, exitCodes, failuresOf } from '../errors.ts'
-import { worstExitCode } from './verdict.ts'
+import { classifyError } from '../classify-error.ts'
 
 /** Format of the final output: text, the JSON record, or TAP. With `events`, everything was printed before. */
 export type OutputFormat = 'text' | 'json' | 'tap' | 'events'
@@ -23,14 +23,14 @@ export const makeFolder = (folder: string): void => {
 
 /**
  * Writes and prints all reports. If one cannot be written, the error is printed and the others are still written.
- * @returns the exit code
+ * @returns what decides the exit code
  */
 export const publishReports = (
   record: CiRecord,
   folder: string,
   how: OutputFormat,
   env: Readonly<Record<string, string | undefined>>,
-): ExitCode => {
+): readonly Conclusion[] => {
   const write = (name: string, textOf: () => string) => () => writeWhole(folder, name, textOf())
   const failures = [
     write(ciFiles.record, () => `${JSON.stringify(record, null, 2)}\n`),
@@ -38,14 +38,21 @@ export const publishReports = (
     write(ciFiles.tap, () => tap(record)),
     write(ciFiles.summary, () => summary(record)),
     () => stepSummary(record, env.GITHUB_STEP_SUMMARY),
-  ].flatMap(failuresOf)
+  ].flatMap((publish): readonly Reason[] => {
+    try {
+      publish()
+      return []
+    } catch (error) {
+      return [classifyError(error, 'infrastructure')]
+    }
+  })
   // GitHub also reads annotations from standard error; standard output is reserved for results.
   if (env.GITHUB_ACTIONS === 'true') for (const one of annotations(record)) console.error(one)
   if (how === 'json') console.log(JSON.stringify(record, null, 2))
   if (how === 'tap') process.stdout.write(tap(record))
   if (how === 'text') console.log(`${ciReport(record)}\nreports in ${folder}`)
-  for (const failure of failures) console.error(`schism: ${failure}`)
-  return worstExitCode(record.code, failures.length > 0 ? exitCodes.environment : exitCodes.valid)
+  for (const { message } of failures) console.error(`schism: ${message}`)
+  return [...listConclusions(record), conclude(failures)]
 }
 
 /** Appends the summary to the job's summary page, which has a size limit. */

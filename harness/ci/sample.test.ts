@@ -1,21 +1,25 @@
 import { expect, test } from 'vitest'
-import type { StoredFinding } from '../hunt/replay.ts'
+import type { FindingPlan } from '../../results/finding.ts'
 import type { Case } from './case.ts'
 import { sampleCases } from './sample.ts'
-import { caseOf, requestOf } from './testing/cases.ts'
+import { caseOf } from './testing/cases.ts'
 
 const FAULTS = ['none', 'kill', 'pause', 'partition']
 /** 2 workloads × 4 faults × 10 seeds. */
 const matrix: readonly Case[] = ['register', 'set'].flatMap((workload) =>
   FAULTS.flatMap((faults) =>
     Array.from({ length: 10 }, (_, seed) =>
-      caseOf(`${workload} ${faults} ${seed}`, { workload, faults, request: requestOf({ seed }) }),
+      caseOf(`${workload} ${faults} ${seed}`, { workload, seed }, { faults }),
     ),
   ),
 )
-const budget = { seed: 1, budgetMs: 400_000, jobs: { docker: 1, own: 1, vm: 1, sim: 2 } }
+const budget = {
+  seed: 1,
+  budgetMs: 400_000,
+  concurrency: (cluster: string) => (cluster === 'sim' ? 2 : 1),
+}
 const valuesOf = (cases: readonly Case[], name: 'workload' | 'faults') =>
-  new Set(cases.map((one) => one[name])).size
+  new Set(cases.map((one) => (name === 'faults' ? one.faults : one.run.workload))).size
 
 test('the first cases cover every workload and fault, then every combination, then other seeds', () => {
   const order = sampleCases(matrix, budget)
@@ -23,7 +27,7 @@ test('the first cases cover every workload and fault, then every combination, th
   expect([valuesOf(order.slice(0, 2), 'workload'), valuesOf(order.slice(0, 4), 'faults')]).toEqual([
     2, 4,
   ])
-  const combinations = order.slice(0, 8).map(({ workload, faults }) => `${workload} ${faults}`)
+  const combinations = order.slice(0, 8).map(({ run, faults }) => `${run.workload} ${faults}`)
   expect(new Set(combinations).size).toBe(8)
 })
 
@@ -37,13 +41,15 @@ test('a seed gives its own sample, and always the same', () => {
 })
 
 test('findings come first, then simulations, then containers that fit into the budget', () => {
-  const finding = caseOf('finding', { finding: {} as StoredFinding })
+  const finding = caseOf('finding', {}, { finding: {} as FindingPlan })
   const simulated = matrix.map(
-    (one, nth): Case => ({ ...one, cluster: nth % 2 ? 'sim' : 'docker' }),
+    (one, nth): Case => ({ ...one, run: { ...one.run, cluster: nth % 2 ? 'sim' : 'docker' } }),
   )
   const [first, ...rest] = sampleCases([...simulated, finding], budget)
   expect(first).toBe(finding)
-  const changes = rest.filter(({ cluster }, nth) => nth > 0 && cluster !== rest[nth - 1]!.cluster)
+  const changes = rest.filter(
+    ({ run }, nth) => nth > 0 && run.cluster !== rest[nth - 1]!.run.cluster,
+  )
   expect(changes.length).toBe(3)
-  expect(rest.findIndex(({ cluster }) => cluster === 'docker')).toBeLessThan(10)
+  expect(rest.findIndex(({ run }) => run.cluster === 'docker')).toBeLessThan(10)
 })

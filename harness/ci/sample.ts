@@ -2,15 +2,16 @@
  * Orders cases for a budget that may not cover all of them. Any prefix of this order is a sample of the whole matrix,
  * and each seed gives another sample.
  */
+import type { ClusterName } from '../../results/run-parameters.ts'
 import { random } from '../random.ts'
+import { estimateMs } from '../run/backends.ts'
 import type { Case } from './case.ts'
-import { estimateMs } from './shard.ts'
 
 export interface SampleOptions {
   readonly seed: number
   readonly budgetMs: number
   /** Number of parallel cases. */
-  readonly jobs: Readonly<Record<Case['cluster'], number>>
+  readonly concurrency: (cluster: ClusterName) => number
 }
 
 /**
@@ -19,7 +20,7 @@ export interface SampleOptions {
  */
 export const sampleCases = (
   cases: readonly Case[],
-  { seed, budgetMs, jobs }: SampleOptions,
+  { seed, budgetMs, concurrency }: SampleOptions,
 ): readonly Case[] => {
   const findings = cases.filter(({ finding }) => finding !== undefined)
   const others = spreadTraits(
@@ -27,10 +28,10 @@ export const sampleCases = (
       .fork('sample')
       .shuffle(cases.filter(({ finding }) => finding === undefined)),
   )
-  let leftMs =
-    budgetMs - findings.reduce((sum, one) => sum + estimateMs(one) / jobs[one.cluster], 0)
+  const costMs = ({ run }: Case): number => estimateMs(run) / concurrency(run.cluster)
+  let leftMs = budgetMs - findings.reduce((sum, one) => sum + costMs(one), 0)
   const end = others.findIndex((one) => {
-    leftMs -= estimateMs(one) / jobs[one.cluster]
+    leftMs -= costMs(one)
     return leftMs < 0
   })
   const fitting = end < 0 ? others.length : end
@@ -42,8 +43,8 @@ export const sampleCases = (
 }
 
 const simulationsFirst = (cases: readonly Case[]): readonly Case[] => [
-  ...cases.filter(({ cluster }) => cluster === 'sim'),
-  ...cases.filter(({ cluster }) => cluster !== 'sim'),
+  ...cases.filter(({ run }) => run.cluster === 'sim'),
+  ...cases.filter(({ run }) => run.cluster !== 'sim'),
 ]
 
 /**
@@ -72,11 +73,11 @@ const spreadTraits = (cases: readonly Case[]): readonly Case[] => {
   return order
 }
 
-const traitsOf = ({ place, workload, faults, cluster, request }: Case): readonly string[] => [
+const traitsOf = ({ place, faults, run }: Case): readonly string[] => [
   `place ${place}`,
-  `system ${request.system}`,
-  `workload ${workload}`,
+  `system ${run.system}`,
+  `workload ${run.workload}`,
   `faults ${faults}`,
-  `nodes ${request.nodes}`,
-  `cluster ${cluster}`,
+  `nodes ${run.nodes}`,
+  `cluster ${run.cluster}`,
 ]

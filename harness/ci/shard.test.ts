@@ -1,8 +1,11 @@
 /** Shards: every case in exactly one, the same on every machine, and about as much time in each. */
+
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { estimateMs, parseShard, selectShard } from './shard.ts'
-import { caseOf, requestOf } from './testing/cases.ts'
+import { estimateMs as estimateRunMs } from '../run/backends.ts'
+import type { Case } from './case.ts'
+import { parseShard, selectShard } from './shard.ts'
+import { caseOf } from './testing/cases.ts'
 
 const anyCases = fc
   .array(
@@ -16,10 +19,10 @@ const anyCases = fc
     },
   )
   .map((some) =>
-    some.map(({ timeLimitS, cluster }, nth) =>
-      caseOf(`${nth}`, { cluster, request: requestOf({ timeLimitS }) }),
-    ),
+    some.map(({ timeLimitS, cluster }, nth) => caseOf(`${nth}`, { cluster, timeLimitS })),
   )
+
+const estimateMs = ({ run }: Case): number => estimateRunMs(run)
 
 const sumOf = (some: readonly number[]): number => some.reduce((sum, one) => sum + one, 0)
 
@@ -47,9 +50,7 @@ describe('shards', () => {
     const few = fc.array(fc.integer({ min: 1, max: 600 }), { minLength: 1, maxLength: 7 })
     fc.assert(
       fc.property(few, fc.integer({ min: 1, max: 3 }), (times, of) => {
-        const cases = times.map((timeLimitS, nth) =>
-          caseOf(`${nth}`, { request: requestOf({ timeLimitS }) }),
-        )
+        const cases = times.map((timeLimitS, nth) => caseOf(`${nth}`, { timeLimitS }))
         const loads = Array.from({ length: of }, (_, nth) =>
           sumOf(selectShard(cases, { index: nth + 1, of }).map(estimateMs)),
         )

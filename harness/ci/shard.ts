@@ -5,19 +5,10 @@
  */
 import type { CiRecord } from '../../results/ci/record.ts'
 import { UsageError } from '../errors.ts'
+import { estimateMs } from '../run/backends.ts'
 import type { Case } from './case.ts'
 
 export type Shard = NonNullable<CiRecord['shard']>
-
-/** Estimated overhead of a case beyond its time limit; ms. */
-const AROUND_MS = { docker: 20_000, own: 5000, sim: 500, vm: 90_000 }
-
-/** Minimum speed relative to real time. */
-const SPEED = { docker: 1, own: 1, sim: 20, vm: 0.2 }
-
-/** Estimated duration of a case, ms. */
-export const estimateMs = ({ cluster, request }: Case): number =>
-  AROUND_MS[cluster] + (request.timeLimitS * 1000) / SPEED[cluster]
 
 /** Parses a shard such as `2/3`. @throws UsageError */
 export const parseShard = (text: string): Shard => {
@@ -32,9 +23,9 @@ export const selectShard = (cases: readonly Case[], { index, of }: Shard): reado
   const loads = new Array<number>(of).fill(0)
   const parts = new Map<Case, number>()
   // The sort is stable, so cases of equal length keep the order of the matrix.
-  for (const one of cases.toSorted((a, b) => estimateMs(b) - estimateMs(a))) {
+  for (const one of cases.toSorted((a, b) => estimateMs(b.run) - estimateMs(a.run))) {
     const least = loads.indexOf(Math.min(...loads))
-    loads[least]! += estimateMs(one)
+    loads[least]! += estimateMs(one.run)
     parts.set(one, least + 1)
   }
   return cases.filter((one) => parts.get(one) === index)

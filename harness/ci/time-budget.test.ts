@@ -4,7 +4,7 @@ import { TimeBudget } from './time-budget.ts'
 
 test('repeating violations does not increase the needed budget', async () => {
   const timeBudget = new TimeBudget()
-  const needed = () => timeBudget.neededMs([], { docker: 1, own: 1, vm: 1, sim: 1 })
+  const needed = () => timeBudget.neededMs([], () => 1)
   timeBudget.endRequiredCases()
   const before = needed()
   await sleep(5)

@@ -2,19 +2,16 @@
  * The time budget of a CI run: a case starts only if it will probably finish in time, so that reports are written
  * before the CI service stops the job. Estimates improve with the duration of finished cases.
  */
+import type { ClusterName } from '../../results/run-parameters.ts'
 import { monotonicMs } from '../clock.ts'
+import { Interrupted } from '../errors.ts'
+import { estimateMs } from '../run/backends.ts'
 import type { Case } from './case.ts'
-import { estimateMs } from './shard.ts'
 
 export class TimeBudget {
   private readonly begun = monotonicMs()
   /** Actual and estimated duration of finished cases, by kind of cluster. */
-  private readonly seen = {
-    docker: { took: 0, thought: 0 },
-    own: { took: 0, thought: 0 },
-    vm: { took: 0, thought: 0 },
-    sim: { took: 0, thought: 0 },
-  }
+  private readonly seen = new Map<ClusterName, { took: number; thought: number }>()
   private readonly over = new AbortController()
   private playedMs: number | undefined
   private readonly timer: NodeJS.Timeout | undefined
@@ -22,7 +19,7 @@ export class TimeBudget {
   /** @param budgetMs absent: unlimited */
   constructor(readonly budgetMs?: number) {
     if (budgetMs === undefined) return
-    this.timer = setTimeout(() => this.over.abort(new Error('out of time')), budgetMs)
+    this.timer = setTimeout(() => this.over.abort(new Interrupted()), budgetMs)
     this.timer.unref()
   }
 
@@ -41,9 +38,12 @@ export class TimeBudget {
   }
 
   /** The estimated budget that would also cover the cases that were left out. */
-  neededMs(left: readonly Case[], jobs: Readonly<Record<Case['cluster'], number>>): number {
+  neededMs(left: readonly Case[], concurrency: (cluster: ClusterName) => number): number {
     const played = this.playedMs ?? this.tookMs()
-    return left.reduce((sum, one) => sum + this.expectedMs(one) / jobs[one.cluster], played)
+    return left.reduce(
+      (sum, one) => sum + this.expectedMs(one) / concurrency(one.run.cluster),
+      played,
+    )
   }
 
   /**
@@ -54,14 +54,14 @@ export class TimeBudget {
   }
 
   private expectedMs(one: Case): number {
-    const { took, thought } = this.seen[one.cluster]
-    return estimateMs(one) * (thought === 0 ? 1 : took / thought)
+    const { took, thought } = this.seen.get(one.run.cluster) ?? { took: 0, thought: 0 }
+    return estimateMs(one.run) * (thought === 0 ? 1 : took / thought)
   }
 
   /** Improves estimates with the duration of a finished case, ms. */
   recordDuration(one: Case, tookMs: number): void {
-    this.seen[one.cluster].took += tookMs
-    this.seen[one.cluster].thought += estimateMs(one)
+    const { took, thought } = this.seen.get(one.run.cluster) ?? { took: 0, thought: 0 }
+    this.seen.set(one.run.cluster, { took: took + tookMs, thought: thought + estimateMs(one.run) })
   }
 
   close(): void {

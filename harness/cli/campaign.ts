@@ -2,108 +2,90 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import chalk from 'chalk'
-import { type CampaignRecord, campaignsBeside } from '../../results/campaign.ts'
-import { findingFiles } from '../../results/finding.ts'
+import { type CampaignRecord, campaignsIn } from '../../results/campaign.ts'
+import type { Reason } from '../../results/outcome.ts'
+import { formatReplayCommand } from '../../results/report/console.ts'
 import { counted } from '../../results/report/text.ts'
 import { attempt, files } from '../../results/store.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { countRuns, describeConfiguration, openRecord } from '../campaign/record.ts'
-import { EnvironmentError, type ExitCode, exitCodes, UsageError } from '../errors.ts'
-import { readInputs } from '../queue/inputs.ts'
-import { type Arguments, type Command, printJson, valueOption } from './command.ts'
-import { huntedSystem, huntOptions, type OpenedHunt, withHunter } from './hunt-options.ts'
+import { classifyError } from '../classify-error.ts'
+import { UsageError } from '../errors.ts'
+import { listUserFiles, readInputs } from '../queue/inputs.ts'
+import { defineCommand, printJson, warn } from './command.ts'
+import { huntOptions, huntParameters, withHunt } from './hunt-options.ts'
+import { systemArgument } from './system-options.ts'
 
-export const campaignCommand: Command = {
+export const campaignCommand = defineCommand({
   command: 'campaign [system]',
   describe:
     'hunt until the time is over, group violations by cause, and notice when they are fixed',
-  positional: { system: huntedSystem },
+  positional: systemArgument,
+  parameters: { ...huntParameters, seed: 'the next one of the campaign' },
   options: {
     ...huntOptions,
-    campaign: valueOption(
-      'name of the campaign to start or to continue; default: that of the system',
-    ),
-    budget: valueOption(
-      'time limit for this session; default: 60s, in containers 10m, in the vm 30m',
-    ),
-    runs: valueOption('end after so many runs with new seeds'),
+    runs: {
+      ...huntOptions.runs,
+      min: 0,
+      summary: 'number of runs, without the repetitions of findings',
+    },
+    campaign: {
+      type: 'text',
+      summary: 'name of the campaign to start or to continue',
+      usually: 'that of the system',
+      group: 'search',
+    },
   },
   examples: [
     ['campaign raft --bug RA3', 'a minute in the simulation; "schism serve" shows it live'],
     ['campaign raft', 'the same campaign without the bug: it closes its findings'],
     ['campaign etcd --queue redis://queue.internal --budget 8h', 'a night on all workers'],
   ],
-  run: runCampaign,
-}
-
-async function runCampaign(args: Arguments, signal: AbortSignal): Promise<ExitCode> {
-  const asked = args.text('campaign')
-  if (asked !== undefined && !/^\w[\w.-]*$/.test(asked))
-    throw new UsageError(`--campaign ${asked}: expected letters, digits, ., - and _`)
-  const mostRuns = args.whole('runs', 0, 2 ** 28)
-  const limitMs = args.durationMs('budget') ?? (mostRuns === undefined ? undefined : Infinity)
-  return withHunter(
-    args,
-    { command: 'campaign', limitMs, hasSeeds: true, signal },
-    async (opened) => {
-      const { found, target, store, coordinator } = opened
-      const name = asked ?? found.name
-      const folder = join(campaignsBeside(store), name)
-      const warn = (line: string): void => console.error(`schism: ${line}`)
-      const configuration = describeConfiguration(target, readInputs(opened.files))
+  async run(args, signal) {
+    if (args.campaign !== undefined && !/^\w[\w.-]*$/.test(args.campaign))
+      throw new UsageError(`--campaign ${args.campaign}: expected letters, digits, ., - and _`)
+    return withHunt(args, { command: 'campaign', maxRuns: args.runs, signal }, async (opened) => {
+      const { hunt, store, queue } = opened
+      const name = args.campaign ?? hunt.system
+      const folder = join(campaignsIn(store), name)
+      const configuration = describeConfiguration(hunt, readInputs(listUserFiles(hunt)))
       const record = openRecord(folder, name, configuration, warn)
-      // `schism serve` needs the store, and a simulation writes to it only after a violation.
-      for (const path of [store, folder])
-        attempt(path, 'cannot be made', () => mkdirSync(path, { recursive: true }))
-      if (coordinator) record.queue = coordinator.shownAddress
-      const runsBefore = countRuns(record) + record.repeats
-      const campaign = new Campaign({
-        ...{
-          ...opened,
-          record,
-          folder,
-          warn,
-          hasWorkers: coordinator !== undefined,
-          catalog: found.catalog,
-        },
-        mostRuns: mostRuns ?? Infinity,
-        listWorkers: () => coordinator?.listWorkers() ?? [],
-      })
+      attempt(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
+      record.nextSeed = args.parameters.seed ?? record.nextSeed
+      if (queue) record.queue = queue.shownAddress
+      const listWorkers = queue && (() => queue.listWorkers())
+      const campaign = new Campaign({ ...opened, record, folder, listWorkers, warn })
+      const failures: Reason[] = []
       // What was found until then still counts.
       await campaign.run().catch((error: unknown) => {
-        if (!(error instanceof EnvironmentError)) throw error
-        campaign.failure = `the campaign ended early: ${error.message}`
+        const { code, message } = classifyError(error)
+        if (code === 'bug') throw error
+        failures.push({ code, message: `the campaign ended early: ${message}` })
       })
-      if (args.flag('json')) printJson({ folder, campaign: record })
-      else printResults(record, opened, campaign)
-      if (campaign.failure !== undefined) warn(campaign.failure)
-      const { open } = campaign.findings
-      if (open.some((finding) => campaign.findings.isSeen(finding))) return exitCodes.violation
-      if (signal.aborted) return exitCodes.interrupted
-      if (campaign.failure !== undefined) return exitCodes.environment
-      const isUndecided = open.length > 0 || countRuns(record) + record.repeats === runsBefore
-      return isUndecided ? exitCodes.unknown : exitCodes.valid
-    },
-  )
-}
+      const summary = campaign.conclude(failures)
+      const { outcome, reasons, expected } = summary
+      if (args.json) printJson({ outcome, reasons, folder, campaign: record })
+      else {
+        printFindings(record, store)
+        console.log(campaign.describeSession())
+        console.log(`campaign ${name} has ${counted(countRuns(record), 'run')} in all`)
+        if (expected !== undefined) console.log(expected)
+      }
+      for (const { code, message } of reasons)
+        if (code !== 'interrupted' && code !== 'not-reproduced') warn(message)
+      return [summary]
+    })
+  },
+})
 
-const printResults = (
-  record: CampaignRecord,
-  { store, found }: OpenedHunt,
-  campaign: Campaign,
-): void => {
-  for (const { id, state, anomalies, faults, count, says, plan, run } of record.findings) {
+const printFindings = ({ findings }: CampaignRecord, store: string): void => {
+  for (const { id, state, anomalies, faults, count, says, plan, run } of findings) {
     const mark = state === 'open' ? chalk.red('OPEN ') : chalk.green(state.toUpperCase().padEnd(5))
     const cause = `${anomalies.join(', ')} with ${faults.join(', ') || 'no fault'}`
     console.log(`${mark}  ${id}  ${cause}, found by ${counted(count, 'run')}: ${says}`)
     if (state !== 'open') continue
     const folder = join(store, run)
-    const cluster = record.configuration.cluster === 'sim' ? ' --cluster sim' : ''
     console.log(`  ${plan.violates.summary}\n  report: ${join(folder, files.report)}`)
-    console.log(
-      `  repeat: npx schism test ${found.words.join(' ')}${cluster} --plan ${join(folder, findingFiles.plan)}`,
-    )
+    console.log(`  repeat: ${formatReplayCommand(folder)}`)
   }
-  console.log(campaign.describeSession())
-  console.log(`campaign ${record.name} has ${counted(countRuns(record), 'run')} in all`)
 }

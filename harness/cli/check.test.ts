@@ -3,6 +3,7 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, test } from 'vitest'
+import type { Conclusion } from '../../results/outcome.ts'
 import { ednFolder, event, staleRead } from '../testing/edn-files.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -141,7 +142,7 @@ test('a history without a successful operation is unknown with every checker', a
   ]
   for (const args of [[], ['--model', 'register']]) {
     const { exitCode, results } = await judged(...paths, ...args)
-    expect(results.map(({ reason }: { reason: string }) => reason)).toEqual([
+    expect(results.map(({ reasons }: Conclusion) => reasons[0]!.message)).toEqual([
       'vacuous: the history has no client operations',
       'vacuous: none of its 2 operations succeeded',
     ])
@@ -228,7 +229,7 @@ describe('a violation that depends on assumptions', () => {
     ])
     const { results, exitCode } = await judged(path)
     expect(exitCode).toBe(2)
-    expect(results[0].reason).toMatch(
+    expect(results[0].reasons[0].message).toMatch(
       /--model queue finds a violation .*, --model total-queue finds none$/,
     )
     expect((await judged(path, '--model', 'queue')).exitCode).toBe(1)
@@ -364,7 +365,7 @@ describe('many files', () => {
       false,
       true,
     ])
-    expect(results[1].reason).toMatch(/out of memory: the limit is 32 MiB/)
+    expect(results[1].reasons[0].message).toMatch(/out of memory: the limit is 32 MiB/)
     expect(exitCode).toBe(1)
   })
 })
@@ -384,8 +385,8 @@ test('a run also has an availability check and notes on its logs', async () => {
 
   // Judged again, a run that the environment failed is still one.
   const path = join(run, 'verdict.json')
-  const problems = ['partition: a probe passed']
-  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), problems }))
+  const reasons = [{ code: 'fault-failed', message: 'partition: a probe passed' }]
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), reasons }))
   for (let time = 0; time < 2; time++) {
     const again = await schism('check', run)
     expect(again.exitCode).toBe(253)

@@ -5,60 +5,84 @@ import { keyNames } from '../../checkers/shared/key-names.ts'
 import { defined } from '../../results/defined.ts'
 import { FormatError } from '../../results/formats/format-error.ts'
 import { refuseRoundedNumbers } from '../../results/formats/rounded-numbers.ts'
+import { type Conclusion, hasReason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
-import { type ExitCode, UsageError, worstExit } from '../errors.ts'
+import { recordUnjudged } from '../../results/unjudged.ts'
+import { monotonicMs } from '../clock.ts'
+import { UsageError } from '../errors.ts'
+import { Slots } from '../executor/slots.ts'
 import type { CheckerChoice, JudgeInput } from '../judge/input.ts'
 import { withReport } from '../judge/judge.ts'
-import { type Judged, JudgePool } from '../judge/pool.ts'
-import { exitCodeOf } from '../judge/verdict-exit.ts'
+import { JudgePool } from '../judge/pool.ts'
+import type { Judged } from '../judge/worker.ts'
+import { type Arguments, defineCommand, printJson, splitLists, warn } from './command.ts'
+import { findHistory, historyArgument } from './history-argument.ts'
 import {
-  type Arguments,
-  budgetOptions,
-  type Command,
-  parseBudget,
-  parseOptionValues,
-  parseReadOptions,
-  printJson,
+  budgetOption,
+  checkLimitsOf,
+  checkOptions,
+  parsePairs,
   readOptions,
-  valueOption,
-} from './command.ts'
+  readOptionsOf,
+  storeOption,
+} from './shared-options.ts'
 
-export const checkCommand: Command = {
-  command: 'check <input..>',
-  describe: 'check recorded histories: run folders, or history files from other tools',
-  positional: {
-    input: { array: true, describe: 'run folders, history files, or - for standard input' },
+const positional = { input: { ...historyArgument, repeats: 'words' } } as const
+
+/** Not `words`, which would take the file names after an option as further values. */
+const several = { type: 'text', repeats: 'option' } as const
+
+const options = {
+  model: {
+    type: 'text',
+    summary: 'model or checker to use (see "schism list")',
+    usually: 'inferred from the history',
+    alias: 'm',
   },
-  options: {
-    model: valueOption(
-      'model or checker to use (see "schism list"); default: inferred from the history',
-      { alias: 'm' },
-    ),
-    workload: valueOption('for a run with your own workload: its file'),
-    // Not an array for yargs, which would treat the file names after it as further values.
-    consistency: valueOption(
+  workload: { type: 'text', summary: 'file of the workload, if the run used one of your own' },
+  consistency: {
+    ...several,
+    summary:
       'consistency level to check: linearizable (default), sequential, …; for transactions an isolation level; or all',
-      { alias: 'c' },
-    ),
-    'failed-cas': valueOption(
-      'observe: a failed compare-and-set proves that the value was different; default: depends on the format',
-      { choices: ['observe', 'drop'] },
-    ),
-    'version-order': valueOption(
-      'what rw-register may use to infer the order of writes: wfr-keys, sequential-keys, linearizable-keys',
-    ),
-    // Not an array, for the same reason.
-    option: valueOption('name=value: option of the checker (see "schism list")', { alias: 'o' }),
-    initial: valueOption('initial state as JSON; KEY=JSON for a single key'),
-    witness: {
-      type: 'boolean',
-      describe: 'with --json: a linearization for each key, or the longest partial one',
-    },
-    ...readOptions,
-    ...budgetOptions,
+    alias: 'c',
   },
+  'failed-cas': {
+    type: 'choice',
+    choices: ['observe', 'drop'],
+    summary: 'observe: a failed compare-and-set proves that the value was different',
+    usually: 'depends on the format',
+  },
+  'version-order': {
+    ...several,
+    summary:
+      'what rw-register may use to infer the order of writes: wfr-keys, sequential-keys, linearizable-keys',
+  },
+  option: {
+    ...several,
+    summary: 'name=value: option of the checker (see "schism list")',
+    alias: 'o',
+  },
+  initial: { ...several, summary: 'initial state as JSON; KEY=JSON for a single key' },
+  witness: {
+    type: 'flag',
+    summary: 'with --json: a linearization for each key, or the longest partial one',
+  },
+  ...readOptions,
+  budget: { ...budgetOption, summary: 'time limit for the command, such as 10m', usually: 'none' },
+  ...checkOptions,
+  'check-timeout': { ...checkOptions['check-timeout'], usually: '60s, or the budget' },
+  ...storeOption,
+} as const
+
+type CheckArguments = Arguments<typeof positional & typeof options>
+
+export const checkCommand = defineCommand({
+  command: 'check <input..>',
+  describe: 'check recorded histories: runs, or history files from other tools',
+  positional,
+  options,
   examples: [
-    ['check results/runs/latest', 'the last run again, with the current checkers'],
+    ['check latest', 'the last run again, with the current checkers'],
     ['check history.edn --model cas-register --initial 0', 'a history from Jepsen'],
     [
       'check history.jsonl --consistency sequential,causal --json',
@@ -70,23 +94,32 @@ export const checkCommand: Command = {
     ],
   ],
   run: checkHistories,
-}
+})
 
-async function checkHistories(args: Arguments): Promise<ExitCode> {
+async function checkHistories(args: CheckArguments): Promise<readonly Conclusion[]> {
   const choice = parseChoice(args)
-  for (const file of args.texts('workload'))
-    await (await import('../judge/own-workloads.ts')).loadOwnWorkload(file)
-  if (args.flag('witness') && !args.flag('json'))
-    throw new UsageError('--witness: only works with --json')
-  const show = args.flag('witness') ? ('witness' as const) : undefined
-  const how = { ...parseReadOptions(args), ...defined({ choice, show }) }
-  const inputs = args.texts('input').map((path): JudgeInput => ({ path, ...how }))
-  const seats = Math.min(inputs.length, availableParallelism())
-  const output = args.flag('json') ? 'json' : args.flag('quiet') ? 'headline' : 'report'
-  const pool = new JudgePool(parseBudget(args), output === 'json' ? 'verdict' : 'report', seats)
+  if (args.workload !== undefined)
+    await (await import('../judge/own-workloads.ts')).loadOwnWorkload(args.workload)
+  if (args.witness && !args.json) throw new UsageError('--witness: only works with --json')
+  const show = args.witness ? ('witness' as const) : undefined
+  const how = { ...readOptionsOf(args), ...defined({ choice, show }) }
+  const inputs = args.input.map((text): JudgeInput => ({ path: findHistory(args, text), ...how }))
+  const threads = Math.min(inputs.length, availableParallelism())
+  const output = args.json ? 'json' : args.quiet ? 'headline' : 'report'
+  const limits = checkLimitsOf({ ...args, 'check-timeout': args['check-timeout'] ?? args.budget })
+  const pool = new JudgePool(limits, output === 'json' ? 'verdict' : 'report', threads)
+  const slots = new Slots(threads)
+  const end = monotonicMs() + (args.budget ?? Number.POSITIVE_INFINITY)
+  const check = async (input: JudgeInput, nth: number): Promise<Judged> => {
+    // The first inputs have the whole budget, and later ones what is left of it.
+    const leftMs = nth < threads ? (args.budget ?? Infinity) : Math.ceil(end - monotonicMs())
+    if (leftMs > 0) return pool.judge(input, Math.min(limits.timeoutMs, leftMs))
+    const message = 'not checked before the time limit (--budget)'
+    return { verdict: recordUnjudged(input.path, { code: 'not-run', message }) }
+  }
   try {
     return await printVerdicts(
-      inputs.map((input) => pool.judge(input)),
+      inputs.map((input, nth) => slots.use(1, () => check(input, nth))),
       output,
     )
   } finally {
@@ -98,7 +131,7 @@ async function checkHistories(args: Arguments): Promise<ExitCode> {
 const printVerdicts = async (
   all: readonly Promise<Judged>[],
   how: 'json' | 'report' | 'headline',
-): Promise<ExitCode> => {
+): Promise<readonly Conclusion[]> => {
   // The first failure ends the command. Later ones must not raise an unhandled rejection.
   for (const one of all) one.catch(() => {})
   const results: VerdictRecord[] = []
@@ -106,29 +139,28 @@ const printVerdicts = async (
     const judged = await one
     const { verdict } = judged
     results.push(verdict)
-    if (verdict.outcome === 'malformed') console.error(`schism: ${verdict.reason}`)
+    if (hasReason(verdict, 'malformed-input')) warn(verdict.reasons[0]!.message)
     else if (how !== 'json') {
-      const { text } = (await withReport(judged)).reportText
+      const { text } = (await withReport(judged)).report
       console.log(how === 'report' ? text : text.split('\n\n')[0])
     }
   }
   if (how === 'json') printJson({ results })
-  return worstExit(results.map(exitCodeOf))
+  return results
 }
 
 /** The model and settings given by options; undefined if there are none. */
-const parseChoice = (args: Arguments): CheckerChoice | undefined => {
-  const model = args.text('model')
-  const consistency = args.list('consistency')
-  const failedCas = args.text('failed-cas') as CheckerChoice['failedCas']
-  const versionOrder = args.list('version-order')
-  const options = parseOptionValues(args.texts('option'))
+const parseChoice = (args: CheckArguments): CheckerChoice | undefined => {
+  const { model, 'failed-cas': failedCas } = args
+  const consistency = splitLists(args.consistency)
+  const versionOrder = splitLists(args['version-order'])
+  const options = parsePairs(args.option)
   const choice: CheckerChoice = {
     ...defined({ model, failedCas }),
     ...(consistency.length === 0 ? {} : { consistency }),
     ...(versionOrder.length === 0 ? {} : { versionOrder }),
     ...(Object.keys(options).length === 0 ? {} : { options }),
-    ...parseInitialStates(args.texts('initial')),
+    ...parseInitialStates(args.initial),
   }
   return Object.keys(choice).length === 0 ? undefined : choice
 }

@@ -44,11 +44,8 @@ const runs = {
   violation: { system: 'raft', plan },
   unknown: { system: 'raft', workload: 'register', timeLimit: 1, rate: 2 },
   environment: { system: own('unwell.mjs') },
-  bug: {
-    system: own(
-      'fatal.mjs',
-      "import { isMainThread } from 'node:worker_threads'\nif (!isMainThread) process.exit(9)",
-    ),
+  lost: {
+    system: own('fatal.mjs', "if (process.argv[1].endsWith('runner-main.js')) process.exit(9)"),
   },
   unexpected: { system: 'raft', workload: 'register', timeLimit: 5, rate: 50, expect: 'violation' },
 }
@@ -80,20 +77,20 @@ describe('one of each', () => {
   test('ends with 1, because a violation outranks everything, and records every case', () => {
     expect(ended.exitCode).toBe(1)
     expect(recordIn('all')).toMatchObject({ version: 1, code: 1, matrix: 8, problems: [] })
-    expect(cases.map(({ result, outcome, code }) => [result, outcome, code])).toEqual([
-      ['passed', 'valid', 0],
-      ['violation', 'violation', 1],
-      ['unknown', 'unknown', 2],
-      ['error', 'environment', 253],
-      ['error', 'bug', 255],
-      ['error', 'valid', 2],
-      ['passed', 'violation', 0],
+    expect(cases.map(({ result, reasons, code }) => [result, reasons?.[0]?.code, code])).toEqual([
+      ['passed', undefined, 0],
+      ['violation', undefined, 1],
+      ['unknown', 'too-few-operations', 2],
+      ['error', 'not-ready', 253],
+      ['error', 'run-lost', 253],
+      ['error', 'not-reproduced', 2],
+      ['passed', undefined, 0],
       ['not-run', 'not-run', 2],
     ])
   })
 
   test('gives the reason: the proof, the problem, the number of retries', () => {
-    const [, violation, unknown, environment, bug, unexpected, known, long] = cases
+    const [, violation, unknown, environment, lost, unexpected, known, long] = cases
     expect(violation).toMatchObject({ again: { violations: 2, runs: 2 }, seed: 4 })
     expect(violation!.detail).toContain('the operations that prove it')
     expect(violation!.command).toMatch(
@@ -102,7 +99,7 @@ describe('one of each', () => {
     expect(unknown!.says).toMatch(/vacuous|too few/)
     expect(environment!.retried).toHaveLength(1)
     expect(environment!.says).toMatch(/n1 is not well/)
-    expect(bug!.says).toMatch(/worker exited with code: 9/)
+    expect(lost!.says).toMatch(/the process of the run ended early \(exit code 9\)/)
     expect(unexpected!.expected).toBe('expected a violation, found none')
     expect(known!.expected).toBe('expected the violation stale-read: found it')
     expect(long!.says).toBe('not run: the budget of 540 s was too short')
@@ -145,7 +142,7 @@ describe('the exit code of a matrix', () => {
     ['nothing but a valid run', runs.valid, 0],
     ['an unknown', runs.unknown, 2],
     ['containers without an engine', { system: 'etcd', timeLimit: 1 }, 253],
-    ['a bug of schism', runs.bug, 255],
+    ['a run whose process dies', runs.lost, 253],
   ])('%s', async (name, run, code) => {
     const config = configOf(`${code}.json`, { retries: 0, runs: [run] })
     const { exitCode, stdout } = await start(['ci', config, '--output', `${code}`, '--quiet'])

@@ -2,122 +2,92 @@
  * `schism ci`: runs the matrix of a configuration file within a time budget, and writes reports for users and CI
  * services.
  */
-
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
+import { ciFiles } from '../../results/ci/record.ts'
 import { defined } from '../../results/defined.ts'
-import { LARGEST_SEED } from '../../results/run-spec.ts'
+import { runParameters } from '../../results/run-parameters.ts'
 import { loadCatalog } from '../catalog.ts'
 import { makeCases } from '../ci/cases.ts'
-import type { CiConfig } from '../ci/config.ts'
+import { ciSettings } from '../ci/config.ts'
 import { loadConfig } from '../ci/file.ts'
-import { playMatrix } from '../ci/matrix.ts'
-import { makeFolder, type OutputFormat, publishReports } from '../ci/reports.ts'
+import { runMatrix } from '../ci/matrix.ts'
+import { publishReports } from '../ci/reports.ts'
 import { parseShard, selectShard } from '../ci/shard.ts'
-import { missing } from '../cluster/docker/require-engine.ts'
-import type { ExitCode } from '../errors.ts'
-import { listCaseFiles } from '../queue/inputs.ts'
-import { playCasesOn } from '../queue/remote.ts'
 import { Progress } from '../run/progress.ts'
-import { type Arguments, type Command, jsonOption, valueOption } from './command.ts'
-import { queueOption, readQueueAddress, withQueueOption } from './queue-option.ts'
+import { defineCommand, warn } from './command.ts'
+import { executionOptions, hasEngine, withExecution } from './execution.ts'
+import { parseOutputFormat, reportOptions } from './merge.ts'
+import { budgetOption } from './shared-options.ts'
 
-export const ciCommand: Command = {
+export const ciCommand = defineCommand({
   command: 'ci [config]',
   describe: 'run all tests of a configuration file and write reports for CI',
   positional: {
-    config: { describe: 'configuration file; default: schism.config.{ts,mts,js,mjs,json}' },
+    config: {
+      type: 'text',
+      summary: 'configuration file',
+      usually: 'schism.config.{ts,mts,js,mjs,json}',
+    },
   },
   options: {
-    budget: valueOption(
-      'time limit for all tests, such as 10m; if it is too short, a sample of the tests runs',
-    ),
-    unfinished: valueOption('result of tests that did not fit into the budget', {
-      choices: ['unknown', 'pass'],
-    }),
-    shard: valueOption('run only this part of the tests: 1/3, 2/3, …'),
-    jobs: valueOption(
-      'tests to run in parallel; default: one per core in simulations, one with containers',
-    ),
-    retries: valueOption('retries after an infrastructure failure (default: 2)'),
-    again: valueOption(
-      'repeat each violation this many times to see how reliably it occurs (default: 3)',
-    ),
-    seed: valueOption('first seed of entries that give only a number of seeds (default: 1)'),
-    cluster: valueOption(
-      'where to run entries that do not say it: docker, sim, vm, or auto (Docker if available)',
-      { choices: ['docker', 'sim', 'vm', 'auto'] },
-    ),
-    queue: queueOption,
-    output: valueOption('folder for reports and runs', { default: 'results/ci' }),
-    json: { ...jsonOption, conflicts: ['events', 'tap'] },
-    events: {
-      type: 'boolean',
-      describe: 'print events while the tests run, one JSON object per line',
-      conflicts: 'tap',
+    ...ciSettings,
+    budget: { ...budgetOption, usually: 'none; if it is too short, a sample of the tests runs' },
+    shard: { type: 'text', summary: 'run only this part of the tests: 1/3, 2/3, …' },
+    seed: { ...runParameters.seed, usually: '1' },
+    cluster: {
+      ...runParameters.cluster,
+      choices: [...runParameters.cluster.choices, 'auto'],
+      summary: 'where to run entries that do not say it; auto: docker if an engine answers',
+      usually: 'auto',
     },
-    tap: { type: 'boolean', describe: 'print the results as TAP' },
+    ...executionOptions,
+    ...reportOptions,
+    events: {
+      type: 'flag',
+      summary: 'print events while the tests run, one JSON object per line',
+      group: 'output',
+    },
   },
   examples: [
     ['ci', 'all tests of ./schism.config.ts'],
     ['ci gate.config.json --budget 10m', 'a gate for pull requests'],
     [
-      'ci --shard 1/3 --output results/ci-1',
+      'ci --shard 1/3 --output results/runs/ci-1',
       'the first of three shards; "schism merge" combines them',
     ],
     ['ci --queue redis://queue.internal', 'on all machines that run "schism worker"'],
   ],
-  run: runMatrix,
-}
-
-async function runMatrix(args: Arguments, signal: AbortSignal): Promise<ExitCode> {
-  const { path, config: written, resolvePath } = await loadConfig(args.text('config'))
-  const config = { ...written, ...parseOverrides(args) }
-  const part = args.text('shard')
-  const shard = part === undefined ? undefined : parseShard(part)
-  const catalog = await loadCatalog()
-  // With an address, the workers' engines count, and not this machine's.
-  const hasEngine = Boolean(readQueueAddress(args)) || (await missing()) === undefined
-  const cases = await makeCases({
-    ...{ source: path, config, catalog, hasEngine, resolvePath },
-    warn: (line) => console.error(`schism: ${line}`),
-  })
-  const folder = resolve(args.text('output')!)
-  makeFolder(folder)
-  const how = parseOutputFormat(args)
-  const chosen = shard === undefined ? cases : selectShard(cases, shard)
-  const quiet = args.flag('quiet') || how !== 'text' ? 'quiet' : 'loud'
-  const progress = new Progress(quiet)
-  const describeSession = () => ({
-    title: `schism ci ${path}`,
-    clusters: [...new Set(chosen.map(({ cluster }) => cluster))],
-    files: chosen.flatMap(listCaseFiles),
-    jobs: config.jobs,
-    printLine: (line: string) => progress.printLine(line),
-  })
-  const record = await withQueueOption(args, describeSession, (coordinator) =>
-    playMatrix({
-      ...{ source: path, config, cases: chosen, matrix: cases.length, folder, quiet, signal },
-      ...(shard === undefined ? {} : { shard }),
-      remote: coordinator && playCasesOn(coordinator),
-      print: how === 'events' ? (line) => console.log(line) : () => {},
-    }),
-  )
-  return publishReports(record, folder, how, process.env)
-}
-
-/** Options that override the configuration. */
-const parseOverrides = (args: Arguments): Partial<CiConfig> => {
-  const given = {
-    budget: args.durationMs('budget'),
-    unfinished: args.text('unfinished'),
-    jobs: args.whole('jobs', 1, 256),
-    retries: args.whole('retries', 0, 20),
-    again: args.whole('again', 0, 1000),
-    seed: args.whole('seed', 0, LARGEST_SEED),
-    cluster: args.text('cluster'),
-  }
-  return defined(given) as Partial<CiConfig>
-}
-
-const parseOutputFormat = (args: Arguments): OutputFormat =>
-  (['json', 'events', 'tap'] as const).find((name) => args.flag(name)) ?? 'text'
+  async run(args, signal) {
+    const format = parseOutputFormat(args)
+    const { path: source, config: written, resolvePath } = await loadConfig(args.config)
+    const { budget, unfinished, jobs, retries, again, seed, cluster } = args
+    const config = {
+      ...written,
+      ...defined({ budget, unfinished, jobs, retries, again, seed, cluster }),
+    }
+    const shard = args.shard === undefined ? undefined : parseShard(args.shard)
+    const catalog = await loadCatalog()
+    const all = await makeCases({
+      source,
+      config,
+      catalog,
+      hasEngine: await hasEngine(args),
+      resolvePath,
+      warn,
+    })
+    const cases = shard === undefined ? all : selectShard(all, shard)
+    const folder = resolve(args.output)
+    const progress = new Progress(args.quiet || format !== 'text' ? 'quiet' : 'loud')
+    const print = format === 'events' ? (line: string) => console.log(line) : () => {}
+    const session = {
+      title: `schism ci ${source}`,
+      runs: cases.map(({ run }) => run),
+      store: join(folder, ciFiles.runs),
+      progress,
+    }
+    const record = await withExecution({ ...args, jobs: config.jobs }, session, ({ executor }) =>
+      runMatrix({ source, config, all, cases, shard, folder, executor, progress, print, signal }),
+    )
+    return publishReports(record, folder, format, process.env)
+  },
+})

@@ -51,11 +51,13 @@ const killing = (target: string, start: object): string =>
 const sentinels = file('sentinels.json', killing('sentinel', { at: 5 }))
 const moon = file('moon.json', killing('primary', { when: { on: 'full-moon' } }))
 
+const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3/plan.json')
+
 describe('bad arguments: 254 and one line', () => {
   test.each([
     ['nothing', [], /schism/],
     ['an unknown command', ['tset'], /unknown command "tset"; did you mean "test"\?/],
-    ['an unknown bug', ['reproduce', 'valkey-torn-lgo'], /did you mean "valkey-torn-log"\?/],
+    ['an unknown bug', ['replay', 'valkey-torn-lgo'], /did you mean "valkey-torn-log"\?/],
     ['an option without its value', ['test', 'raft', '--store'], /--store: expected a value/],
     [
       'an unknown option',
@@ -87,7 +89,7 @@ describe('bad arguments: 254 and one line', () => {
     [
       'a seed that is no number',
       ['test', 'etcd', '--seed', 'abc'],
-      /--seed abc: expected a whole number/,
+      /--seed abc: expected an integer/,
     ],
     ['a time that is none', ['test', 'etcd', '--time-limit', '-3'], /--time-limit/],
     [
@@ -97,12 +99,12 @@ describe('bad arguments: 254 and one line', () => {
     ],
     [
       'a plan and faults',
-      ['test', 'etcd', '--plan', 'a.json', '--faults', 'kill'],
+      ['test', 'raft', '--plan', finding, '--faults', 'kill'],
       /plan and faults cannot be combined/,
     ],
     [
       'a template and a plan',
-      ['test', 'etcd', '--template', 'flapping-leader', '--plan', 'a.json'],
+      ['test', 'raft', '--template', 'flapping-leader', '--plan', finding],
       /plan and template cannot be combined/,
     ],
     [

@@ -1,174 +1,210 @@
 /** Defines commands and parses their options. Every invalid option gives a one-line error. */
-
-import parseBytes from 'bytes'
-import type { CommandModule, Options, PositionalOptions } from 'yargs'
+import type { CommandModule, Options } from 'yargs'
+import {
+  describeDefault,
+  type OptionDeclaration,
+  type OptionValue,
+  parseOption,
+} from '../../checkers/options.ts'
 import { defined } from '../../results/defined.ts'
-import { durationMs } from '../../results/duration.ts'
-import { type FormatName, formatNames, type ReadOptions } from '../../results/formats/format.ts'
-import { type ExitCode, UsageError } from '../errors.ts'
-import type { OptionTexts } from '../plugin/options.ts'
+import type { Conclusion } from '../../results/outcome.ts'
+import {
+  optionName,
+  type ParameterName,
+  parseParameter,
+  type RunParameters,
+  runParameters,
+} from '../../results/run-parameters.ts'
+import { UsageError } from '../errors.ts'
 
-/** A command: a yargs module whose handler returns the exit code. */
-export interface Command {
+/** The headings under which `--help` lists options, in their order. */
+export const optionGroups = {
+  system: 'Your own system:',
+  run: 'Workload and cluster:',
+  faults: 'Faults:',
+  expectations: 'What must hold:',
+  search: 'Search:',
+  own: 'Options:',
+  execution: 'Execution:',
+  output: 'Output:',
+} as const
+
+/** An option of a command is declared like one of a plug-in, with a few additions. */
+export type CommandOption = OptionDeclaration & {
+  readonly alias?: string
+  /** Absent: `own`. */
+  readonly group?: keyof typeof optionGroups
+  /** It may be given several times. `words` also takes all words that follow it. */
+  readonly repeats?: 'option' | 'words'
+  readonly isRequired?: true
+  /** It may come without a value, which gives an empty text. */
+  readonly mayBeBare?: true
+}
+export type CommandOptions = Readonly<Record<string, CommandOption>>
+
+/** The parsed value of each option. */
+export type Values<O extends CommandOptions> = {
+  readonly [Name in keyof O]: O[Name] extends { readonly repeats: string }
+    ? readonly string[]
+    : O[Name] extends { readonly default: unknown } | { readonly isRequired: true }
+      ? OptionValue<O[Name]>
+      : OptionValue<O[Name]> | undefined
+}
+
+/** Options of every command. */
+export const commonOptions = {
+  json: { type: 'flag', summary: 'print one JSON document', group: 'output' },
+  quiet: { type: 'flag', summary: 'print results only, no progress', group: 'output' },
+  color: {
+    type: 'flag',
+    summary: 'colored output; default: on a terminal; respects NO_COLOR and FORCE_COLOR',
+    group: 'output',
+  },
+  verbose: { type: 'flag', summary: 'show stack traces', group: 'output' },
+} as const satisfies CommandOptions
+
+export type Arguments<O extends CommandOptions = Record<never, never>> = Values<O> &
+  Values<typeof commonOptions> & {
+    /** The parameters of a run that the user has given. */
+    readonly parameters: Partial<RunParameters>
+  }
+
+export interface Command<
+  P extends CommandOptions = CommandOptions,
+  O extends CommandOptions = CommandOptions,
+> {
+  /** The name, followed by the positional arguments, such as `show <run>`. */
   readonly command: string
   readonly describe: string
-  /** Besides `--json`, which every command takes. */
-  readonly options?: Readonly<Record<string, Options>>
-  /** Positional arguments in their order; text unless they say otherwise. */
-  readonly positional?: Readonly<Record<string, PositionalOptions>>
+  readonly positional?: P
+  readonly options?: O
+  /** The parameters of a run that it accepts, each with a description of its default if that is not the usual one. */
+  readonly parameters?: { readonly [Name in ParameterName]?: string | undefined }
   readonly examples: readonly (readonly [command: string, what: string])[]
   /** Message at the first Ctrl-C, if the command has no faults to heal. */
   readonly interrupted?: string
-  /** Runs the command. */
-  run(args: Arguments, signal: AbortSignal): Promise<ExitCode>
+  /** Runs the command. The worst of its conclusions is the exit code. */
+  run(args: Arguments<P & O>, signal: AbortSignal): Promise<readonly Conclusion[]>
 }
+
+/** Checks a command against its own options, and returns it under the general type. */
+export const defineCommand = <const P extends CommandOptions, const O extends CommandOptions>(
+  command: Command<P, O>,
+): Command => command as unknown as Command
 
 /** Replaces `-` (standard input or output) while yargs parses, because yargs would drop it. */
 export const DASH = '\u0000-'
 
-/** Parsed arguments, read by name and type. */
-export class Arguments {
-  constructor(private readonly values: Readonly<Record<string, unknown>>) {}
+const parameterGroups: Readonly<Partial<Record<ParameterName, keyof typeof optionGroups>>> = {
+  faults: 'faults',
+  template: 'faults',
+  faultIntervalS: 'faults',
+  lenientFaults: 'faults',
+  quietTimeS: 'faults',
+  promise: 'expectations',
+  expect: 'expectations',
+  recoveryTimeoutMs: 'expectations',
+  expectLatency: 'expectations',
+  expectMessagesPerOp: 'expectations',
+  expectAvailability: 'expectations',
+}
 
-  text(name: string): string | undefined {
-    const [text, ...more] = this.texts(name)
-    if (more.length > 0) throw new UsageError(`--${name}: given more than once`)
-    return text
-  }
+const namesOfParameters = ({ parameters = {} }: Command) =>
+  Object.keys(parameters) as readonly ParameterName[]
 
-  flag(name: string): boolean {
-    return this.values[name] === true
-  }
+/** All options of a command, its run parameters and the common ones included. */
+export const listOptions = (command: Command): CommandOptions => {
+  const parameters = namesOfParameters(command).map((name) => {
+    const { default: _, ...declaration }: CommandOption = runParameters[name]
+    const usually = command.parameters![name] ?? describeDefault(runParameters[name])
+    const group = parameterGroups[name] ?? 'run'
+    return [optionName(name), { ...declaration, group, ...defined({ usually }) }]
+  })
+  return { ...Object.fromEntries(parameters), ...command.options, ...commonOptions }
+}
 
-  /** A flag with three states: true, false (`--no-NAME`), or undefined if not given. */
-  answer(name: string): boolean | undefined {
-    const value = this.values[name]
-    return typeof value === 'boolean' ? value : undefined
-  }
-
-  /** All values, after splitting each at commas. */
-  list(name: string): readonly string[] {
-    return this.texts(name).flatMap((text) => text.split(',').filter((part) => part !== ''))
-  }
-
-  texts(name: string): readonly string[] {
-    const value = this.values[name]
-    const texts = value === undefined ? [] : [value].flat().map(String)
-    return texts.map((text) => (text === DASH ? '-' : text))
-  }
-
-  /** A whole number within bounds. @throws UsageError naming the option, the value and the expected range */
-  whole(name: string, from: number, to: number): number | undefined {
-    const text = this.text(name)
-    if (text === undefined) return undefined
-    const number = text.trim() === '' ? Number.NaN : Number(text)
-    if (number >= from && number <= to && Number.isInteger(number)) return number
-    throw new UsageError(`--${name} ${text}: expected a whole number from ${from} to ${to}`)
-  }
-
-  /** A duration such as 90s, 5m or a plain number of seconds; in ms. */
-  durationMs(name: string): number | undefined {
-    const text = this.text(name)
-    if (text === undefined) return undefined
-    const ms = durationMs(text)
-    if (ms !== undefined) return ms
-    throw new UsageError(`--${name} ${text}: expected a duration such as 60s or 5m`)
-  }
-
-  /** A size such as 2GB; in bytes. */
-  bytes(name: string): number | undefined {
-    const text = this.text(name)
-    if (text === undefined) return undefined
-    const value = parseBytes.parse(text)
-    if (value !== null && value > 0) return value
-    throw new UsageError(`--${name} ${text}: expected a size such as 512MB or 2GB`)
+const toYargsOption = (option: CommandOption): Options => {
+  const { type, summary, alias, repeats, isRequired, mayBeBare } = option
+  if (type === 'flag') return { describe: summary, type: 'boolean', ...defined({ alias }) }
+  // yargs hides defaults together with the types, so they are part of the description.
+  const usually = describeDefault(option)
+  return {
+    describe: usually === undefined ? summary : `${summary} [default: ${usually}]`,
+    type: 'string',
+    requiresArg: !mayBeBare,
+    ...defined({ alias, demandOption: isRequired }),
+    ...(type === 'choice' && { choices: option.choices }),
+    ...(repeats === 'words' && { array: true }),
   }
 }
 
-/** Converts a command for yargs; `done` receives the exit code. */
+/** Converts a command for yargs; `done` receives its conclusions. */
 export const toYargsModule = (
   command: Command,
   signal: AbortSignal,
-  done: (code: ExitCode) => void,
+  done: (conclusions: readonly Conclusion[]) => void,
 ): CommandModule => ({
   command: command.command,
   describe: command.describe,
   builder: (yargs) => {
-    const { positional = {}, examples, options } = command
-    for (const [name, more] of Object.entries(positional))
-      yargs.positional(name, { type: 'string', ...more })
+    for (const [name, option] of Object.entries(command.positional ?? {})) {
+      const { requiresArg: _, demandOption: __, ...positional } = toYargsOption(option)
+      yargs.positional(name, { ...positional, type: 'string' })
+    }
+    const options = Object.entries(listOptions(command))
+    for (const [name, option] of options) yargs.option(name, toYargsOption(option))
+    for (const [group, heading] of Object.entries(optionGroups)) {
+      const names = options.flatMap(([name, one]) => ((one.group ?? 'own') === group ? [name] : []))
+      yargs.group(group === 'output' ? [...names, 'help'] : names, heading)
+    }
     // yargs would break long example commands into several lines, which cannot be copied.
-    const lines = examples.map(([line, what]) => `  npx schism ${line}\n      ${what}`)
-    return yargs
-      .options({ ...options, json: options?.json ?? jsonOption })
-      .epilogue(['Examples:', ...lines].join('\n'))
+    const lines = command.examples.map(([line, what]) => `  npx schism ${line}\n      ${what}`)
+    return yargs.epilogue(['Examples:', ...lines].join('\n'))
   },
-  handler: async (args) => done(await command.run(new Arguments(args), signal)),
+  handler: async (given) => done(await command.run(parseArguments(command, given), signal)),
 })
 
-/** An option with a value, as text. */
-export const valueOption = (describe: string, more: Options = {}): Options => ({
-  type: 'string',
-  describe,
-  requiresArg: true,
-  ...more,
-})
-
-export const runArgument: PositionalOptions = {
-  describe: 'ID of a run or a part of it, latest, or the folder of a run',
+/** @throws UsageError naming the option, the value and what was expected */
+const parseArguments = (command: Command, given: Readonly<Record<string, unknown>>) => {
+  const declared = { ...command.positional, ...command.options, ...commonOptions }
+  const values = Object.entries<CommandOption>(declared).map(([name, option]) => {
+    const texts = readTexts(given[name])
+    if (option.repeats) return [name, texts]
+    if (option.mayBeBare && texts[0] === '') return [name, '']
+    const value = parseOnce(name, texts, (text) => parseOption(option, text))
+    return [name, value ?? option.default]
+  })
+  const parameters = namesOfParameters(command).flatMap((name) => {
+    const texts = readTexts(given[optionName(name)])
+    const joined = name === 'faults' && texts.length > 0 ? [texts.join(',')] : texts
+    const value = parseOnce(optionName(name), joined, (text) => parseParameter(name, text))
+    return value === undefined ? [] : [[name, value]]
+  })
+  return { ...Object.fromEntries(values), parameters: Object.fromEntries(parameters) }
 }
 
-export const storeOption: Options = valueOption('folder with all runs', { default: 'results/runs' })
+const readTexts = (value: unknown): readonly string[] =>
+  value === undefined ? [] : [value].flat().map((one) => (one === DASH ? '-' : String(one)))
 
-export const budgetOptions: Readonly<Record<string, Options>> = {
-  budget: valueOption('time limit for each check, such as 5m; after it the verdict is unknown', {
-    default: '60s',
-  }),
-  memory: valueOption(
-    'memory limit for each check, such as 2GB; beyond it the verdict is unknown',
-    { default: '2GB' },
-  ),
+const parseOnce = (
+  name: string,
+  [text, ...more]: readonly string[],
+  parse: (text: string) => { readonly value: unknown } | { readonly problem: string },
+): unknown => {
+  if (text === undefined) return undefined
+  if (more.length > 0) throw new UsageError(`--${name}: given more than once`)
+  const parsed = parse(text)
+  if ('value' in parsed) return parsed.value
+  throw new UsageError(`--${name} ${text || "''"}: ${parsed.problem}`)
 }
 
-/** Options for reading history files. */
-export const readOptions: Readonly<Record<string, Options>> = {
-  format: valueOption('format of the files; default: detected', { choices: formatNames }),
-  independent: {
-    type: 'boolean',
-    describe: 'every value is [key value], as in jepsen.independent; default: detected',
-  },
-  'sort-by-time': {
-    type: 'boolean',
-    describe: 'sort events by time instead of by line, for merged logs of several clients',
-  },
-}
-
-export const parseReadOptions = (args: Arguments): ReadOptions => {
-  const format = args.text('format') as FormatName | undefined
-  const independent = args.answer('independent')
-  return {
-    ...defined({ format, independent }),
-    ...(args.flag('sort-by-time') ? { sortByTime: true } : {}),
-  }
-}
-
-export const jsonOption: Options = { type: 'boolean', describe: 'print one JSON document' }
+/** Splits the values of an option at commas. */
+export const splitLists = (texts: readonly string[]): readonly string[] =>
+  texts.flatMap((text) => text.split(',').filter((part) => part !== ''))
 
 /** Prints what `--json` asks for. */
 export const printJson = (document: object): void =>
   console.log(JSON.stringify({ version: 1, ...document }, null, 2))
 
-export const parseBudget = (args: Arguments): { budgetMs: number; memoryBytes: number } => ({
-  budgetMs: args.durationMs('budget')!,
-  memoryBytes: args.bytes('memory')!,
-})
-
-/** Parses `name=value` pairs. @throws UsageError for anything else */
-export const parseOptionValues = (pairs: readonly string[]): OptionTexts =>
-  Object.fromEntries(
-    pairs.map((pair) => {
-      const at = pair.indexOf('=')
-      if (at < 1) throw new UsageError(`--option ${pair}: expected name=value`)
-      return [pair.slice(0, at), pair.slice(at + 1)]
-    }),
-  )
+/** Prints a line that the user must see, also with `--quiet` or `--json`. */
+export const warn = (line: string): void => console.error(`schism: ${line}`)

@@ -66,7 +66,7 @@ describe('--json prints a document of the schema', () => {
   test.each([
     [
       'test',
-      ['test', 'raft', '--cluster', 'sim', '--bug', 'RA3', '--time-limit', '3', '--repeat', '2'],
+      ['test', 'raft', '--cluster', 'sim', '--bug', 'RA3', '--time-limit', '3', '--runs', '2'],
     ],
     ['hunt', ['hunt', 'raft', '--seeds', '1..2', '--time-limit', '2', '--jobs', '1']],
     ['check', ['check', 'history.jsonl', 'history.edn', '--witness']],
@@ -135,7 +135,7 @@ describe('the examples of --help', () => {
     for (const [example] of command.examples) {
       const words = splitWords(example.replace(/ >>? .*/, ''))
       let understood = false
-      const dry = { ...command, run: async () => 0 as const }
+      const dry = { ...command, run: async () => [] }
       const signal = new AbortController().signal
       const cli = createParser(words, {
         known: [dry],

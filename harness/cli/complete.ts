@@ -4,9 +4,9 @@
  */
 
 import { resolve } from 'node:path'
-import { listRuns, StoreError } from '../../results/store.ts'
+import { DEFAULT_STORE, listRuns, StoreError } from '../../results/store.ts'
 import { namesOf } from '../catalog.ts'
-import type { Command } from './command.ts'
+import { type Command, listOptions } from './command.ts'
 import { commandsFor } from './commands.ts'
 import { COMPLETE } from './completion.ts'
 import { createParser } from './parser.ts'
@@ -68,12 +68,12 @@ const namesFor = (
 }
 
 /** The full name of an option that takes a value. */
-const optionOf = (word: string, { options = {} }: Command): string | undefined => {
+const optionOf = (word: string, command: Command): string | undefined => {
   const given = word.replace(/^-+/, '')
-  const found = Object.entries(options).find(
+  const found = Object.entries(listOptions(command)).find(
     ([name, { alias = [] }]) => name === given || [alias].flat().includes(given),
   )
-  return found?.[1].type === 'boolean' ? undefined : found?.[0]
+  return found?.[1].type === 'flag' ? undefined : found?.[0]
 }
 
 /** The name of the last positional argument. */
@@ -88,7 +88,7 @@ const positionalOf = (words: readonly string[], command: Command): string | unde
 const runs = (words: readonly string[]): readonly string[] => {
   const store = words[words.indexOf('--store') + 1]
   try {
-    const all = listRuns(resolve(words.includes('--store') ? (store ?? '') : 'results/runs'))
+    const all = listRuns(resolve(words.includes('--store') ? (store ?? '') : DEFAULT_STORE))
     return ['latest', ...all.slice(0, RUNS).map(({ id }) => id)]
   } catch (error) {
     if (!(error instanceof StoreError)) throw error

@@ -1,29 +1,39 @@
 /** `schism completion`: prints a shell script that completes commands, options and names. */
+
 import yargs from 'yargs'
-import { type ExitCode, exitCodes } from '../errors.ts'
-import { type Arguments, type Command, printJson } from './command.ts'
+import { type Conclusion, VALID } from '../../results/outcome.ts'
+import { type Arguments, defineCommand, printJson } from './command.ts'
 
 /** The first argument of a completion request, as in the scripts of yargs. */
 export const COMPLETE = '--get-yargs-completions'
 
-export const completionCommand: Command = {
+const positional = {
+  shell: {
+    type: 'choice',
+    choices: ['bash', 'zsh', 'fish'],
+    summary: 'which shell',
+    isRequired: true,
+  },
+} as const
+
+export const completionCommand = defineCommand({
   command: 'completion <shell>',
   describe: 'print a completion script for your shell',
-  positional: { shell: { choices: ['bash', 'zsh', 'fish'], describe: 'which shell' } },
+  positional,
   examples: [
     ['completion bash >> ~/.bashrc', 'for bash'],
     ['completion zsh >> ~/.zshrc', 'for zsh'],
     ['completion fish > ~/.config/fish/completions/schism.fish', 'for fish'],
   ],
   run: completion,
-}
+})
 
-async function completion(args: Arguments): Promise<ExitCode> {
-  const shell = args.text('shell')!
+async function completion(args: Arguments<typeof positional>): Promise<readonly Conclusion[]> {
+  const { shell } = args
   const script = await scriptFor(shell)
-  if (args.flag('json')) printJson({ shell, script })
+  if (args.json) printJson({ shell, script })
   else console.log(script)
-  return exitCodes.valid
+  return [VALID]
 }
 
 /**

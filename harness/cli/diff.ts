@@ -1,31 +1,34 @@
 /** `schism diff`: compares the plans, verdicts and measurements of two runs. */
-import { resolve } from 'node:path'
-import { difference } from '../../results/archive/difference.ts'
-import { resolveRun } from '../../results/archive/resolve.ts'
-import { sideOf } from '../../results/archive/stored-history.ts'
-import { differenceText } from '../../results/report/difference-text.ts'
-import { type ExitCode, exitCodes } from '../errors.ts'
-import { type Arguments, type Command, printJson, runArgument, storeOption } from './command.ts'
 
-export const diffCommand: Command = {
+import { difference } from '../../results/archive/difference.ts'
+import { sideOf } from '../../results/archive/stored-history.ts'
+import { type Conclusion, VALID } from '../../results/outcome.ts'
+import { differenceText } from '../../results/report/difference-text.ts'
+import { findRunFolder } from '../replay/find-run.ts'
+import { type Arguments, defineCommand, printJson } from './command.ts'
+import { runArgument, storeOf, storeOption } from './shared-options.ts'
+
+const positional = { run: runArgument, other: runArgument }
+
+export const diffCommand = defineCommand({
   command: 'diff <run> <other>',
   describe: 'compare two runs',
-  positional: { run: runArgument, other: runArgument },
-  options: { store: storeOption },
+  positional,
+  options: storeOption,
   examples: [
     ['diff 20261121T0457 latest', 'plan, verdict, anomalies, latencies, faults'],
     ['diff 20261121T0457 latest --json', 'for programs'],
   ],
   run: diff,
-}
+})
 
-async function diff(args: Arguments): Promise<ExitCode> {
-  const store = resolve(args.text('store')!)
-  const [one, other] = [args.text('run')!, args.text('other')!].map((text) =>
-    sideOf(resolveRun(store, text)),
-  )
+async function diff(
+  args: Arguments<typeof positional & typeof storeOption>,
+): Promise<readonly Conclusion[]> {
+  const store = storeOf(args)
+  const [one, other] = [args.run, args.other].map((text) => sideOf(findRunFolder(store, text)))
   const found = difference(one!, other!)
-  if (args.flag('json')) printJson(found)
+  if (args.json) printJson(found)
   else console.log(differenceText(found, Math.max(100, process.stdout.columns ?? 160)))
-  return exitCodes.valid
+  return [VALID]
 }

@@ -1,22 +1,23 @@
 /** `schism doctor`: check what this machine can run, and how to fix the rest. */
+
 import chalk from 'chalk'
+import { type Conclusion, concludeWith, VALID } from '../../results/outcome.ts'
 import { loadCatalog } from '../catalog.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
-import { type ExitCode, exitCodes } from '../errors.ts'
 import { checkQemu } from '../vm/qemu.ts'
-import { type Arguments, type Command, printJson } from './command.ts'
+import { type Arguments, defineCommand, printJson } from './command.ts'
 
-export const doctorCommand: Command = {
+export const doctorCommand = defineCommand({
   command: 'doctor',
   describe: 'check what this machine can run, and how to fix the rest',
   examples: [['doctor', 'before the first run']],
   run: doctor,
-}
+})
 
-async function doctor(args: Arguments): Promise<ExitCode> {
+async function doctor(args: Arguments): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
   const support = [...(await dockerCluster.support()), await checkQemu()]
-  if (args.flag('json')) printJson({ support })
+  if (args.json) printJson({ support })
   else {
     const width = Math.max(...support.map(({ name }) => name.length))
     for (const { name, state, says } of support)
@@ -26,7 +27,8 @@ async function doctor(args: Arguments): Promise<ExitCode> {
       `\n${systems.size} systems, ${workloads.size} workloads, ${faults.size} faults, ${checkers.size} checkers: "schism list"`,
     )
   }
-  return support.some(({ state }) => state === 'missing') ? exitCodes.environment : exitCodes.valid
+  const missing = support.find(({ state }) => state === 'missing')
+  return [missing ? concludeWith('infrastructure', missing.says) : VALID]
 }
 
 const marks = {

@@ -1,189 +1,170 @@
-/** What `schism hunt` and `schism campaign` share: the options that describe their runs, and where these are played. */
+/** What `schism hunt` and `schism campaign` share: the options that describe their runs, and how they minimize. */
 import { resolve } from 'node:path'
-import type { Options } from 'yargs'
 import { defined } from '../../results/defined.ts'
-import { type RunSpec, usualValue } from '../../results/run-spec.ts'
+import type { Conclusion } from '../../results/outcome.ts'
+import { parameterNames } from '../../results/run-parameters.ts'
+import type { Catalog } from '../catalog.ts'
 import { monotonicMs } from '../clock.ts'
-import { requireEngine } from '../cluster/docker/require-engine.ts'
-import { EnvironmentError, type ExitCode, exitCodes, UsageError } from '../errors.ts'
-import { findContainerTarget } from '../hunt/containers.ts'
-import { type Hunter, type HunterSettings, openHunter } from '../hunt/hunter.ts'
-import { drawTrial, type HuntTarget } from '../hunt/trial.ts'
-import type { Coordinator } from '../queue/coordinator.ts'
-import { listSystemFiles } from '../queue/inputs.ts'
-import type { ClusterName } from '../queue/protocol.ts'
-import { playHuntOn } from '../queue/remote.ts'
+import { EnvironmentError } from '../errors.ts'
+import { drawRun, drawSmallerRuns, type Hunt } from '../hunt/draw.ts'
+import type { SearchOptions } from '../hunt/search.ts'
+import type { Effort } from '../minimize/finding.ts'
+import { type Minimized, minimize } from '../minimize/minimize.ts'
+import type { Violation } from '../minimize/violation.ts'
+import { backends } from '../run/backends.ts'
 import { nameWorkload } from '../run/plan.ts'
-import { Progress } from '../run/progress.ts'
-import { canSimulate, looksLikeFile, type ResolvedSystem } from '../user-systems/resolve.ts'
+import { nameSchedule } from '../run/request.ts'
+import { chooseCluster, type ResolvedSystem } from '../user-systems/resolve.ts'
+import type { Arguments } from './command.ts'
+import { createProgress, type Execution, executionOptions, withExecution } from './execution.ts'
 import {
-  type Arguments,
-  budgetOptions,
-  parseOptionValues,
+  budgetOption,
+  minimizeOptions,
+  planOption,
+  plugInOptions,
+  plugInOptionsOf,
+  runsOption,
+  storeOf,
   storeOption,
-  valueOption,
-} from './command.ts'
-import { queueOption, withQueueOption } from './queue-option.ts'
-import { parseParameters, runOptions } from './run-options.ts'
-import { loadSystem, parseSystem, systemOptions } from './system-options.ts'
+} from './shared-options.ts'
+import { loadGivenSystem, type systemArgument, systemOptions } from './system-options.ts'
 
-/** Defaults of simulated hunts, and of those in containers, where each run takes half a minute. */
-const DEFAULTS = {
-  sim: { budgetMs: 60_000, shrinkMs: 60_000, timeLimitS: 10 },
-  docker: { budgetMs: 600_000, shrinkMs: 300_000, timeLimitS: 20 },
-  vm: { budgetMs: 1_800_000, shrinkMs: 900_000, timeLimitS: 8 },
-  own: { budgetMs: 120_000, shrinkMs: 120_000, timeLimitS: 8 },
-} as const
-/** Time limit for each check. */
-const CHECK_MS = 60_000
+const DRAWN = 'random for each run'
 
-/** Run parameters that a hunt accepts, with their defaults. */
-const PARAMETERS = {
-  workload: 'random for each run',
-  promise: usualValue('promise'),
-  faults: 'random for each run',
+/** A hunt accepts every parameter of a run. These have other defaults than in a test. */
+export const huntParameters = {
+  ...Object.fromEntries(parameterNames.map((name) => [name, undefined])),
+  workload: DRAWN,
+  faults: DRAWN,
+  nodes: DRAWN,
+  rate: DRAWN,
+  concurrency: DRAWN,
+  placement: DRAWN,
+  faultIntervalS: DRAWN,
   cluster: 'sim for reference systems, otherwise docker',
-  nodes: 'random for each run',
-  timeLimitS: '10s, in containers 20s; a few seconds without faults follow',
-  systemVersion: usualValue('systemVersion'),
-  image: usualValue('image'),
-} as const
-
-export const huntedSystem = {
-  describe:
-    'system (see "schism list"), or a file such as ./my-system.ts; reference systems are simulated',
+  timeLimitS: '10s; in containers 20s',
+  quietTimeS: 'a few seconds, which are added to the time limit',
+  operationTimeoutMs: '2s',
+  seed: '1',
 }
 
-export const huntOptions: Readonly<Record<string, Options>> = {
+export const huntOptions = {
   ...systemOptions,
-  bug: valueOption('seeded bug to build in'),
-  jobs: valueOption('runs at the same time; default: one per core, in containers 1'),
-  queue: queueOption,
-  ...runOptions(PARAMETERS),
-  option: valueOption('name=value: option of the system or the workload', {
-    array: true,
-    alias: 'o',
-  }),
-  shrink: valueOption(
-    'time limit for minimizing a violation; default: 60s, in containers 5m, in the vm 15m',
-  ),
-  keep: valueOption('save the minimized run to this findings folder (findings)'),
-  store: storeOption,
-  ...budgetOptions,
+  ...plugInOptions,
+  ...planOption,
+  ...minimizeOptions,
+  runs: runsOption,
+  budget: {
+    ...budgetOption,
+    usually: '60s; in containers 10m, in the vm 30m; none if the number of runs is given',
+  },
+  ...executionOptions,
+  ...storeOption,
 }
 
-export interface OpenedHunt extends HunterSettings {
-  readonly hunter: Hunter
-  readonly coordinator: Coordinator | undefined
-  /** The user's files that the runs read. */
-  readonly files: readonly string[]
-  /** The time that is left for the search, and the limit for minimizing; ms. */
-  readonly budgetMs: number
+type HuntArguments = Arguments<typeof systemArgument & typeof huntOptions>
+
+export interface OpenedHunt extends SearchOptions, Execution {
+  readonly executor: Execution['executor']
+  readonly hunt: Hunt
+  readonly catalog: Catalog
+  readonly store: string
+  /** The time limit for minimizing, ms. */
   readonly shrinkMs: number
+  minimize(violation: Violation, effort: Effort, limitMs: number): Promise<Minimized>
 }
 
-export interface HuntRequest extends Pick<HunterSettings, 'hasSeeds' | 'signal'> {
+export interface HuntRequest {
   readonly command: string
-  /** Time limit for the search, ms; absent: the usual one. */
-  readonly limitMs: number | undefined
-  /** Time limit for each check, ms. */
-  readonly checkMs?: number | undefined
+  /** Absent: until the time is over. */
+  readonly maxRuns: number | undefined
+  readonly signal: AbortSignal
 }
 
-/** Gives a hunter for the command's options to `use`, and closes it afterwards. @throws UsageError before any run starts */
-export const withHunter = async (
-  args: Arguments,
-  { command, limitMs, checkMs = CHECK_MS, hasSeeds, signal }: HuntRequest,
-  use: (opened: OpenedHunt) => Promise<ExitCode>,
-): Promise<ExitCode> => {
-  const found = await loadSystem(args)
-  const given = parseParameters(args, Object.keys(PARAMETERS) as (keyof typeof PARAMETERS)[])
-  const cluster = chooseCluster(args, given, found)
-  const defaults = DEFAULTS[args.text('hosts') ? 'docker' : cluster]
-  const progress = new Progress(args.flag('quiet') || args.flag('json') ? 'quiet' : 'loud')
+/** Gives the hunt of the command's options to `use`. @throws UsageError before any run starts */
+export const withHunt = async (
+  args: HuntArguments,
+  { command, maxRuns, signal }: HuntRequest,
+  use: (opened: OpenedHunt) => Promise<readonly Conclusion[]>,
+): Promise<readonly Conclusion[]> => {
+  const found = await loadGivenSystem(args)
+  const { catalog } = found
+  const open = await parseHunt(args, found)
+  const { cluster } = open
+  const backend = backends[cluster]
+  const allMs = args.budget ?? (maxRuns === undefined ? backend.hunt.budgetMs : Infinity)
+  const progress = createProgress(args)
   const printLine = (line: string): void => progress.printLine(line)
-  const keep = args.text('keep')
-  const shared = {
-    ...{ found, printLine, hasSeeds, signal },
-    store: resolve(args.text('store')!),
-    budget: { budgetMs: checkMs, memoryBytes: args.bytes('memory')! },
-    findings: keep && resolve(keep),
-    jobs: args.whole('jobs', 1, 256),
-    shrinkMs: args.durationMs('shrink') ?? defaults.shrinkMs,
-  }
-  const system = { given: parseSystem(args), workload: given.workload, budget: shared.budget }
-  const files = [...listSystemFiles(system.given), ...[given.workload ?? ''].filter(looksLikeFile)]
-  const describeSession = () => ({
-    ...{
-      title: `schism ${command} ${found.name}`,
-      clusters: [cluster],
-      jobs: shared.jobs,
-      printLine,
-    },
-    files,
-  })
-  return withQueueOption(args, describeSession, async (coordinator) => {
-    if (!coordinator && cluster === 'docker') await requireEngine()
-    const [begun, allMs] = [monotonicMs(), limitMs ?? defaults.budgetMs]
-    coordinator?.withdrawAfter(allMs)
-    const ofAll = cluster === 'docker' ? await coordinator?.awaitAbilities(signal) : undefined
-    if (signal.aborted) return exitCodes.interrupted
-    if (ofAll?.length === 0)
-      throw new EnvironmentError('no worker that can run containers has joined within the budget')
-    const budgetMs = allMs - (monotonicMs() - begun)
-    const target = await parseTarget(
-      args,
-      { timeLimitS: defaults.timeLimitS, ...given },
-      found,
-      cluster,
-      ofAll,
-    )
+  const store = storeOf(args)
+  const session = { title: `schism ${command} ${open.system}`, runs: [open], store, progress }
+  return withExecution(args, session, async (execution) => {
+    const begun = monotonicMs()
+    execution.queue?.withdrawAfter(allMs)
+    const abilities = await findHuntAbilities(open, found, execution, signal)
+    const hunt = { ...open, ...defined({ abilities }) }
     // Reports an impossible hunt before any run starts.
-    drawTrial(target, 1, found.catalog)
+    drawRun(hunt, 1, catalog)
     for (const remark of found.remarks) printLine(remark)
-    signal.addEventListener('abort', () => coordinator?.stop('unwanted'))
-    const remote = coordinator && playHuntOn(coordinator, cluster, shared.store, system)
-    const hunter = await openHunter({ ...shared, target, remote })
-    return use({ ...shared, files, budgetMs, target, hunter, coordinator }).finally(hunter.close)
+    return use({
+      ...execution,
+      hunt,
+      cluster,
+      catalog,
+      store,
+      printLine,
+      signal,
+      maxRuns: maxRuns ?? Infinity,
+      budgetMs: allMs - (monotonicMs() - begun),
+      shrinkMs: args.shrink ?? backend.hunt.shrinkMs,
+      minimize: (violation, effort, limitMs) =>
+        minimize(violation, {
+          executor: backend.isInMemory ? execution.local : execution.executor,
+          catalog,
+          limitMs,
+          effort,
+          similarRuns: drawSmallerRuns(hunt, violation.run, catalog),
+          findings: args.keep && resolve(args.keep),
+          printLine,
+          signal,
+        }),
+    })
   })
 }
 
-const chooseCluster = (
-  args: Arguments,
-  { workload, cluster }: Partial<RunSpec>,
-  found: ResolvedSystem,
-): ClusterName => {
-  const parallel = ['jobs', 'queue'].find((option) => args.text(option) !== undefined)
-  if (args.texts('hosts').length > 0 && parallel !== undefined)
-    throw new UsageError(
-      `--${parallel}: cannot be combined with --hosts, because runs would disturb each other`,
-    )
-  if (cluster !== undefined && found.cluster !== undefined)
-    throw new UsageError(`--cluster: cannot be combined with ${found.words[0]}`)
-  // Threads can only load systems of the catalog.
-  const isSimulated =
-    canSimulate(found, cluster === 'sim' ? '--cluster sim' : undefined) &&
-    (cluster ?? 'sim') === 'sim' &&
-    ![args.text('system'), workload].some((word) => looksLikeFile(word ?? ''))
-  if (isSimulated) return 'sim'
-  return found.cluster ? 'own' : cluster === 'vm' ? 'vm' : 'docker'
+const parseHunt = async (args: HuntArguments, found: ResolvedSystem): Promise<Hunt> => {
+  const { seed: _, cluster: asked, workload, ...parameters } = args.parameters
+  const { plan: planFile } = args
+  nameSchedule(planFile, parameters)
+  const cluster = await chooseCluster(found, asked, () => true)
+  const name = workload && nameWorkload(workload, found.catalog)
+  return {
+    ...found.spec,
+    timeLimitS: backends[cluster].hunt.timeLimitS,
+    ...parameters,
+    ...defined({
+      planFile,
+      workload: name,
+      workloadFile: found.catalog.workloads.get(name ?? '')?.file,
+    }),
+    cluster,
+    options: plugInOptionsOf(args),
+  }
 }
 
-const parseTarget = async (
-  args: Arguments,
-  { workload, promise, faults, nodes, timeLimitS, systemVersion, image }: Partial<RunSpec>,
+/** Undefined in the simulation. @throws EnvironmentError if neither this machine nor a worker has containers */
+const findHuntAbilities = async (
+  { cluster, faults }: Hunt,
   found: ResolvedSystem,
-  cluster: ClusterName,
-  ofWorkers: readonly string[] | undefined,
-): Promise<HuntTarget> => ({
-  system: found.name,
-  options: { ...parseOptionValues(args.texts('option')), ...defined({ bug: args.text('bug') }) },
-  timeLimitS: timeLimitS!,
-  ...defined({
-    workload: workload && nameWorkload(workload, found.catalog),
-    ...{ promise, nodes, faults, systemVersion, image },
-  }),
-  ...(cluster !== 'sim' && {
-    containers: await findContainerTarget(found, faults, cluster === 'vm', ofWorkers),
-  }),
-})
+  { queue }: Execution,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> => {
+  if (cluster === 'sim') return undefined
+  const ofWorkers = cluster === 'docker' ? await queue?.awaitAbilities(signal) : undefined
+  signal.throwIfAborted()
+  if (ofWorkers?.length === 0)
+    throw new EnvironmentError('no worker that can run containers has joined within the budget')
+  if (cluster === 'docker' && queue === undefined)
+    await (await import('../cluster/docker/require-engine.ts')).requireEngine()
+  const { findAbilities } = await import('../hunt/abilities.ts')
+  return findAbilities(found, cluster, faults !== undefined, ofWorkers)
+}

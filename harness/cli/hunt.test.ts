@@ -46,10 +46,10 @@ describe('a hunt', () => {
   })
 
   test('keeps a finding, and the run with its page in the store', () => {
-    const names = ['history.jsonl', 'hunt.json', 'plan.json', 'verdict.json']
+    const names = ['history.jsonl', 'hunt.json', 'plan.json', 'run.json', 'verdict.json']
     expect(readdirSync(finding).toSorted()).toEqual(names)
     const run = document.folder as string
-    expect(readdirSync(run)).toEqual(expect.arrayContaining([...names, 'run.json', 'report.html']))
+    expect(readdirSync(run)).toEqual(expect.arrayContaining([...names, 'report.html']))
     expect(historyOf(run)).toBe(historyOf(finding))
     const messages = readFileSync(join(run, 'logs', 'messages.log'), 'utf8')
     expect(messages).toMatch(/^[\d.]+ n\d -> n\d \([\d.]+ ms\) \S+ \{.*"term":\d/m)
@@ -66,6 +66,13 @@ describe('a hunt', () => {
     expect(two).toEqual(one)
   })
 
+  test('is unknown if none of the named faults takes effect', async () => {
+    const tooShort = '--seeds 1..2 --time-limit 1 --nodes 1 --faults wipe --json'.split(' ')
+    const { exitCode, stdout } = await schism('hunt', 'raft', ...tooShort)
+    expect(JSON.parse(stdout).reasons).toMatchObject([{ code: 'fault-without-effect' }])
+    expect(exitCode).toBe(2)
+  })
+
   test('ends with 2 if an expected violation is missing, and with 0 if nothing is found', async () => {
     const short = ['hunt', 'raft', '--seeds', '1..1', '--time-limit', '2', '--jobs', '1', '--quiet']
     const quiet = await schism(...short)
@@ -73,7 +80,7 @@ describe('a hunt', () => {
     const tooMany = ['--seeds', '1..100000', '--time-limit', '2', '--quiet', '--budget', '1s']
     const hurried = await schism('hunt', 'raft', ...tooMany)
     expect(hurried.exitCode).toBe(2)
-    expect(hurried.stdout).toMatch(/ran \d+ of 100000 seeds before the time limit/)
+    expect(hurried.stdout).toMatch(/ran \d+ of 100000 runs before the time limit/)
     const expecting = await schism(...short, '--expect', 'violation')
     expect(expecting.exitCode).toBe(2)
     expect(expecting.stdout).toMatch(/expected a violation, found none/)
@@ -99,7 +106,7 @@ describe('a finding', () => {
   })
 
   test('can be repeated, with a confidence interval', async () => {
-    const { exitCode, stdout } = await replay('--plan', planFile, '--repeat', '3')
+    const { exitCode, stdout } = await replay('--plan', planFile, '--runs', '3')
     const { repeated, results } = JSON.parse(stdout)
     expect([exitCode, results.length, repeated.runs]).toEqual([1, 3, 3])
     expect(repeated.violations).toBeGreaterThanOrEqual(1)
@@ -132,12 +139,12 @@ describe('invalid input: one line', () => {
     [['test', 'etcd', '--bug', 'RA3'], /--option bug: unknown/],
     [['hunt', 'raft', '--seeds', 'many'], /--seeds many: expected FROM\.\.TO/],
     [['hunt', 'raft', '--seeds', '9..1'], /--seeds 9\.\.1: the end is smaller than the start/],
-    [['hunt', 'raft', '--jobs', '0'], /--jobs 0: expected a whole number from 1/],
+    [['hunt', 'raft', '--jobs', '0'], /--jobs 0: expected an integer from 1/],
     [['hunt', 'raft', '--expect', 'nothing'], /--expect nothing: expected violation/],
     [['hunt'], /expected a system from "schism list", /],
     [['hunt', 'rafd'], /unknown system "rafd"; did you mean "raft"\?/],
-    [['test', 'raft', '--seed', 'x'], /--seed x: expected a whole number/],
-    [['test', 'raft', '--repeat', '0'], /--repeat 0: expected a whole number from 1/],
+    [['test', 'raft', '--seed', 'x'], /--seed x: expected an integer/],
+    [['test', 'raft', '--runs', '0'], /--runs 0: expected an integer from 1/],
     [['test', 'etcd', '--cluster', 'sim'], /cannot simulate etcd, only the reference systems/],
   ])('%j', (args, says) => line(args, 254, says))
 

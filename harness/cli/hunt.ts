@@ -1,37 +1,39 @@
 /**
- * `schism hunt`: plays many seeded runs until one violates the model, and minimizes that run. Reference systems are
+ * `schism hunt`: executes many seeded runs until one breaks the promise, and minimizes that run. Reference systems are
  * simulated, all others run in containers.
  */
-
 import chalk from 'chalk'
-import { JUnitFile, junitOption, recordHunt } from '../ci/junit-file.ts'
+import { quote } from 'shlex'
+import type { CaseRecord } from '../../results/ci/record.ts'
+import { defined } from '../../results/defined.ts'
+import { conclusionFields, recordCase } from '../ci/case-record.ts'
+import { JUnitFile } from '../ci/junit-file.ts'
+import { classifyError } from '../classify-error.ts'
 import { monotonicMs } from '../clock.ts'
-import { type ExitCode, exitCodes, UsageError } from '../errors.ts'
-import { describeCounts, describeCoverage, toJsonDocument } from '../hunt/coverage.ts'
-import { type HuntResult, hunt } from '../hunt/hunt.ts'
-import type { KeptRun } from '../hunt/keep.ts'
-import { describeSize } from '../hunt/size.ts'
-import { applyExpectation, type CommandResult } from '../judge/verdict-exit.ts'
-import { describeShare } from '../judge/violation-share.ts'
-import { type Arguments, type Command, valueOption } from './command.ts'
-import { huntedSystem, huntOptions, withHunter } from './hunt-options.ts'
-import { parseParameters, runOptions } from './run-options.ts'
+import { messageOf, UsageError } from '../errors.ts'
+import { chooseBySeed, chooseGuided } from '../hunt/choosers.ts'
+import { coverageDocument, describeCounts, describeCoverage } from '../hunt/coverage.ts'
+import type { Hunt } from '../hunt/draw.ts'
+import { type HuntResult, runHunt } from '../hunt/hunt.ts'
+import type { Minimized } from '../minimize/minimize.ts'
+import { defineCommand, printJson, warn } from './command.ts'
+import { huntOptions, huntParameters, withHunt } from './hunt-options.ts'
+import { describeMinimized, minimizedDocument } from './minimized.ts'
+import { junitOption, parseSeeds, seedsOption } from './shared-options.ts'
+import { systemArgument } from './system-options.ts'
 
-const MOST_SEEDS = 2 ** 31
+const PROGRESS_MS = 5000
 
-export const huntCommand: Command = {
+export const huntCommand = defineCommand({
   command: 'hunt [system]',
-  describe: 'search for bugs: play many runs and minimize the first violation',
-  positional: { system: huntedSystem },
+  describe: 'search for bugs: execute many runs and minimize the first violation',
+  positional: systemArgument,
+  parameters: huntParameters,
   options: {
     ...huntOptions,
-    seeds: valueOption('range of seeds, such as 1..1000; default: 1 and up'),
-    all: { type: 'boolean', describe: 'continue after a violation, and count them' },
-    ...runOptions({ expect: undefined }),
-    budget: valueOption(
-      'time limit for the hunt, and for each check; default: 60s, in containers 10m, in the vm 30m, with --seeds none',
-    ),
-    junit: junitOption,
+    seeds: seedsOption,
+    all: { type: 'flag', summary: 'continue after a violation, and count them', group: 'search' },
+    ...junitOption,
   },
   examples: [
     ['hunt raft --bug RA3 --budget 60s', 'a stale read, minimized to a few operations and faults'],
@@ -39,94 +41,100 @@ export const huntCommand: Command = {
     ['hunt raft --bug RA3 --keep findings', 'save it as a finding, as a regression test'],
     ['hunt etcd --faults partition,kill', 'ten minutes of runs in containers'],
   ],
-  run: huntForBugs,
-}
-
-async function huntForBugs(args: Arguments, signal: AbortSignal): Promise<ExitCode> {
-  const seeds = parseSeeds(args.text('seeds'))
-  const hasSeeds = seeds.to < MOST_SEEDS
-  const checkMs = args.durationMs('budget')
-  const { expect } = parseParameters(args, ['expect'])
-  const limitMs = checkMs ?? (hasSeeds ? Number.POSITIVE_INFINITY : undefined)
-  return withHunter(
-    args,
-    { command: 'hunt', limitMs, checkMs, hasSeeds, signal },
-    async (opened) => {
-      const { hunter, target, coordinator, budgetMs, printLine } = opened
-      const junit = args.text('junit')
-      const file = junit === undefined ? undefined : new JUnitFile(junit)
+  async run(args, signal) {
+    const seeds = args.seeds === undefined ? undefined : parseSeeds(args.seeds)
+    const { seed = 1, expect } = args.parameters
+    if (seeds && (args.runs ?? args.parameters.seed) !== undefined)
+      throw new UsageError(`--seeds: cannot be combined with --${args.runs ? 'runs' : 'seed'}`)
+    const maxRuns = seeds?.count ?? args.runs
+    return withHunt(args, { command: 'hunt', maxRuns, signal }, async (opened) => {
+      const { hunt, catalog, queue, shrinkMs, printLine } = opened
+      const junit = args.junit === undefined ? undefined : new JUnitFile(args.junit)
       let printedAt = monotonicMs()
-      const hunted = await hunt({
-        ...{ hunter, seeds, budgetMs, signal },
-        until: args.flag('all') ? 'end' : 'violation',
-        progress: (now) => {
-          if (monotonicMs() - printedAt < 5000) return
+      const hunted = await runHunt({
+        ...opened,
+        chooser: seeds
+          ? chooseBySeed(hunt, seeds.first, catalog)
+          : chooseGuided(hunt, seed, catalog),
+        until: args.all ? 'end' : 'violation',
+        expect,
+        onProgress: (coverage) => {
+          if (monotonicMs() - printedAt < PROGRESS_MS) return
           printedAt = monotonicMs()
-          printLine(describeCounts(now))
+          printLine(describeCounts(coverage))
         },
       })
-      coordinator?.withdrawAfter(opened.shrinkMs)
-      const { violation } = hunted
-      const kept = violation && (await hunter.minimize(hunted, violation, opened.shrinkMs))
-      const { code, message } = settleHunt(hunted, kept, { seeds, expect, signal })
-      await file?.write([recordHunt(hunted, kept, { target, expect, code })], code)
-      if (args.flag('json')) console.log(JSON.stringify(toJsonDocument(hunted, kept), null, 2))
-      else {
-        if (kept !== undefined) console.log(`${kept.reportText.text}\n`)
-        printResults(hunted, kept)
-        if (message !== undefined) console.log(message)
-      }
-      return code
-    },
-  )
+      const { coverage, violation, summary } = hunted
+      const effort = { runs: coverage.runs.length, tookMs: coverage.tookMs }
+      queue?.withdrawAfter(shrinkMs)
+      // The violation counts, also if its minimized run cannot be stored.
+      const minimized =
+        violation &&
+        (await opened.minimize(violation, effort, shrinkMs).catch((error: unknown) => {
+          if (classifyError(error).code === 'bug') throw error
+          warn(
+            `seed ${violation.run.seed} shows ${violation.anomaly.summary}, but ${messageOf(error)}`,
+          )
+          return undefined
+        }))
+      await junit?.write([recordHunt(hunt, hunted, minimized)])
+      if (args.json) printDocument(hunted, minimized)
+      else printResults(hunted, minimized)
+      return [summary]
+    })
+  },
+})
+
+const printDocument = ({ coverage, summary }: HuntResult, minimized: Minimized | undefined): void =>
+  printJson({
+    outcome: summary.outcome,
+    reasons: summary.reasons,
+    tookMs: Math.round(coverage.tookMs),
+    ...(minimized && minimizedDocument(minimized)),
+    coverage: coverageDocument(coverage),
+    trials: coverage.runs.toSorted((a, b) => a.seed - b.seed),
+  })
+
+/** Prints the minimized run, if any, the coverage of the hunt, and why it is not valid. */
+const printResults = (
+  { coverage, summary }: HuntResult,
+  minimized: Minimized | undefined,
+): void => {
+  if (minimized !== undefined) console.log(describeMinimized(minimized))
+  console.log([describeCounts(coverage), ...describeCoverage(coverage)].join('\n'))
+  for (const { code, message } of summary.reasons)
+    if (code !== 'not-reproduced') console.log(chalk.yellow(message))
+  if (summary.expected !== undefined) console.log(summary.expected)
 }
 
-/** Prints the size of the minimized run, if any, and the coverage of the hunt. */
-const printResults = (hunted: HuntResult, kept: KeptRun | undefined): void => {
-  if (kept !== undefined) {
-    const { before, after } = kept.record
-    console.log(`minimized: ${describeSize(before)} -> ${describeSize(after)}`)
-    if (kept.repeated !== undefined)
-      console.log(describeShare(kept.repeated, 'the minimized run showed the anomaly'))
-    if (kept.finding !== undefined) console.log(`saved to ${kept.finding}`)
+/** Describes a hunt as one test case: its minimized run, or the totals of all runs. */
+const recordHunt = (
+  hunt: Hunt,
+  { coverage, summary }: HuntResult,
+  minimized: Minimized | undefined,
+): CaseRecord => {
+  const name = `hunt ${hunt.system}`
+  const place = `npx schism ${process.argv.slice(2).map(quote).join(' ')}`
+  const { tookMs, runs } = coverage
+  if (minimized !== undefined) {
+    const { run } = minimized
+    const one = { name, place, run, faults: run.faults.join(',') || 'none' }
+    return recordCase(one, { ...minimized, tookMs }, undefined, summary)
   }
-  console.log(describeCounts(hunted))
-  for (const line of describeCoverage(hunted)) console.log(line)
-  const failed = hunted.trials.find(({ outcome }) => outcome === 'failed')
-  if (failed !== undefined) console.log(chalk.yellow(`seed ${failed.seed} failed: ${failed.says}`))
-}
-
-interface Asked {
-  readonly seeds: { readonly from: number; readonly to: number }
-  readonly expect: string | undefined
-  readonly signal: AbortSignal
-}
-
-/** A violation outranks everything, then an interrupt, then a failed run. */
-const settleHunt = (
-  { trials }: HuntResult,
-  kept: KeptRun | undefined,
-  { seeds, expect, signal }: Asked,
-): CommandResult => {
-  if (kept !== undefined) return applyExpectation(kept.verdict, expect)
-  if (signal.aborted) return { code: exitCodes.interrupted }
-  if (trials.some(({ outcome }) => outcome === 'failed')) return { code: exitCodes.environment }
-  if (expect !== undefined)
-    return { code: exitCodes.unknown, message: 'expected a violation, found none' }
-  const wanted = seeds.to - seeds.from + 1
-  if (seeds.to < MOST_SEEDS && trials.length < wanted) {
-    const message = `ran ${trials.length} of ${wanted} seeds before the time limit (--budget)`
-    return { code: exitCodes.unknown, message }
+  return {
+    name,
+    place,
+    command: place,
+    system: hunt.system,
+    workload: hunt.workload ?? 'any',
+    faults: hunt.faults?.join(',') ?? 'any',
+    cluster: hunt.cluster,
+    seed: runs[0]?.seed ?? 0,
+    ...conclusionFields(summary),
+    says: summary.reasons[0]?.message ?? describeCounts(coverage),
+    ...defined({ expected: summary.expected }),
+    tookMs,
+    retried: [],
+    environment: {},
   }
-  return { code: trials.length === 0 ? exitCodes.unknown : exitCodes.valid }
-}
-
-const parseSeeds = (text = `1..${MOST_SEEDS}`): { readonly from: number; readonly to: number } => {
-  const [, from, to] = /^(\d+)(?:\.\.(\d+))?$/.exec(text) ?? []
-  if (from === undefined)
-    throw new UsageError(`--seeds ${text}: expected FROM..TO, such as 1..1000`)
-  const seeds = { from: Number(from), to: Number(to ?? from) }
-  if (seeds.to < seeds.from)
-    throw new UsageError(`--seeds ${text}: the end is smaller than the start`)
-  return seeds
 }

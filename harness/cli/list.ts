@@ -10,19 +10,19 @@ import {
   type OptionDeclarations,
 } from '../../checkers/options.ts'
 import { defined } from '../../results/defined.ts'
+import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { type Catalog, loadCatalog } from '../catalog.ts'
 import { missing } from '../cluster/docker/require-engine.ts'
 import { versionsOf } from '../cluster/versions.ts'
-import { type ExitCode, exitCodes } from '../errors.ts'
 import { listWorkloadsWithClient } from '../run/choose-workload.ts'
-import { type Arguments, type Command, printJson } from './command.ts'
+import { type Arguments, defineCommand, printJson } from './command.ts'
 
-export const listCommand: Command = {
+export const listCommand = defineCommand({
   command: 'list',
   describe: 'list systems, workloads, faults, templates, checkers and models',
   examples: [['list --json', 'for programs']],
   run: list,
-}
+})
 
 interface Entry {
   readonly name: string
@@ -35,12 +35,12 @@ interface Entry {
   readonly parameters?: OptionDeclarations
 }
 
-async function list(args: Arguments): Promise<ExitCode> {
+async function list(args: Arguments): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
   const contents = describeCatalog(catalog, await missing())
-  if (args.flag('json')) printJson(contents)
+  if (args.json) printJson(contents)
   else for (const [kind, entries] of Object.entries(contents)) print(kind, entries)
-  return exitCodes.valid
+  return [VALID]
 }
 
 /** Describes the catalog. `reason` says why containers cannot run here. */

@@ -12,7 +12,7 @@ const replacements: Readonly<
   'node-count': renamed('nodes'),
   nemesis: renamed('faults'),
   'consistency-models': renamed('promise'),
-  'test-count': renamed('repeat'),
+  'test-count': renamed('runs'),
   availability: (value) => renamed('expect-availability')(value === 'total' ? '1' : value),
   latency: option('latency'),
   'latency-dist': option('latency-dist'),

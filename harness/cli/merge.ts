@@ -1,29 +1,49 @@
 /** `schism merge`: merges the records of several shards into one report with one exit code. */
 import { resolve } from 'node:path'
+import { DEFAULT_STORE } from '../../results/store.ts'
 import { mergeRecords, readRecords } from '../ci/merge.ts'
-import { makeFolder, publishReports } from '../ci/reports.ts'
-import type { ExitCode } from '../errors.ts'
-import { type Arguments, type Command, jsonOption, valueOption } from './command.ts'
+import { makeFolder, type OutputFormat, publishReports } from '../ci/reports.ts'
+import { UsageError } from '../errors.ts'
+import { type CommandOptions, defineCommand } from './command.ts'
 
-export const mergeCommand: Command = {
+export const reportOptions = {
+  output: {
+    type: 'text',
+    summary: 'where to write the results',
+    default: `${DEFAULT_STORE}/ci`,
+    group: 'output',
+  },
+  tap: { type: 'flag', summary: 'print the results as TAP', group: 'output' },
+} as const satisfies CommandOptions
+
+/** @throws UsageError if there is more than one */
+export const parseOutputFormat = (
+  flags: Partial<Record<Exclude<OutputFormat, 'text'>, boolean | undefined>>,
+): OutputFormat => {
+  const [format = 'text', other] = (['json', 'events', 'tap'] as const).filter(
+    (name) => flags[name],
+  )
+  if (other !== undefined) throw new UsageError(`--${format}: cannot be combined with --${other}`)
+  return format
+}
+
+export const mergeCommand = defineCommand({
   command: 'merge <folder..>',
   describe: 'merge the reports of several "schism ci" shards',
   positional: {
-    folder: { array: true, describe: 'folders of the shards, or one folder that contains them' },
+    folder: {
+      type: 'text',
+      summary: 'folders of the shards, or one folder that contains them',
+      repeats: 'words',
+    },
   },
-  options: {
-    output: valueOption('folder for the reports', { default: 'results/ci' }),
-    json: { ...jsonOption, conflicts: 'tap' },
-    tap: { type: 'boolean', describe: 'print the results as TAP' },
+  options: reportOptions,
+  examples: [['merge results/runs/ci-1 results/runs/ci-2 results/runs/ci-3', 'merge three shards']],
+  async run(args) {
+    const format = parseOutputFormat(args)
+    const folder = resolve(args.output)
+    const record = mergeRecords(readRecords(args.folder), folder)
+    makeFolder(folder)
+    return publishReports(record, folder, format, process.env)
   },
-  examples: [['merge results/ci-1 results/ci-2 results/ci-3', 'merge three shards']],
-  run: merge,
-}
-
-async function merge(args: Arguments): Promise<ExitCode> {
-  const folder = resolve(args.text('output')!)
-  const record = mergeRecords(readRecords(args.texts('folder')), folder)
-  makeFolder(folder)
-  const how = args.flag('json') ? 'json' : args.flag('tap') ? 'tap' : 'text'
-  return publishReports(record, folder, how, process.env)
-}
+})

@@ -1,46 +1,46 @@
-/** The command-line parser: options that all commands share, and one-line errors for unknown input. */
-import yargs, { type Argv, type Options } from 'yargs'
+/** The command-line parser, with one-line errors for unknown input. */
+import yargs, { type Argv } from 'yargs'
+import type { Conclusion } from '../../results/outcome.ts'
 import { suggestion } from '../catalog.ts'
-import { type ExitCode, UsageError } from '../errors.ts'
+import { UsageError } from '../errors.ts'
 import { version } from '../version.ts'
-import { type Command, DASH, toYargsModule } from './command.ts'
+import {
+  type Command,
+  type CommandOption,
+  commonOptions,
+  DASH,
+  listOptions,
+  toYargsModule,
+} from './command.ts'
 import { commands } from './commands.ts'
 import { maelstromOptions } from './maelstrom-options.ts'
 
 export interface Parsing {
   readonly known: readonly Command[]
   readonly signal: AbortSignal
-  /** Receives the command's exit code. */
-  readonly done: (code: ExitCode) => void
+  /** Receives the command's conclusions. */
+  readonly done: (conclusions: readonly Conclusion[]) => void
 }
-
-const common = {
-  quiet: { type: 'boolean', describe: 'print results only, no progress' },
-  color: {
-    type: 'boolean',
-    describe: 'colored output; default: on a terminal; respects NO_COLOR and FORCE_COLOR',
-  },
-  verbose: { type: 'boolean', describe: 'show stack traces' },
-} as const
 
 /** Creates a parser that runs the command named in the arguments. @throws UsageError while parsing */
 export const createParser = (argv: readonly string[], { known, signal, done }: Parsing): Argv => {
   const cli = yargs(argv.map((word) => (word === '-' ? DASH : word)))
     .scriptName('schism')
-    .usage('$0: injects faults into replicated systems and checks their consistency guarantees')
-    .options(common)
+    // So that yargs knows before the command's name that these take no value.
+    .boolean(Object.keys(commonOptions))
     .demandCommand(1, 'expected a command')
     .strict()
     .parserConfiguration({ 'parse-numbers': false, 'parse-positional-numbers': false })
     .wrap(100)
-    .epilogue(
-      'exit codes: 0 valid, 1 violation, 2 unknown, 253 infrastructure failure, 254 usage error, 255 bug in schism, 130 interrupted',
-    )
     .exitProcess(false)
     .fail((message: string | null, error) => {
       // Errors of the command itself have no message of the parser.
       throw message === null ? error : new UsageError(explainParseError(message, argv, known))
     })
+  // Every value is read as text, so yargs' types would mislead. Its type definitions lack this method.
+  ;(cli as unknown as { usageConfiguration(settings: object): void }).usageConfiguration({
+    'hide-types': true,
+  })
   // Commands have an option of this name: the version of the tested system.
   if (argv[0] === '--version') cli.version(version)
   else cli.version(false)
@@ -58,10 +58,8 @@ const explainParseError = (
   const command = known.find(({ command }) => command.split(' ')[0] === word)
   if (command === undefined && word !== '')
     return `unknown command ${JSON.stringify(word)}${suggestion(word, Object.keys(commands))}`
-  const options = { ...command?.options, ...common, json: {}, help: {}, version: {} }
-  const names = Object.entries<Options>(options).flatMap(([name, { alias = [] }]) =>
-    [name, alias].flat(),
-  )
+  const options = Object.entries<CommandOption>(command ? listOptions(command) : commonOptions)
+  const names = ['help', ...options.flatMap(([name, { alias = [] }]) => [name, alias].flat())]
   const stranger = argv.flatMap(optionNames).find((name) => !names.includes(name))
   if (argv.some((word) => word.startsWith('--program'))) names.push(...maelstromOptions)
   if (stranger !== undefined) return `unknown option --${stranger}${suggestion(stranger, names)}`

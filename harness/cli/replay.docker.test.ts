@@ -10,8 +10,8 @@ const store = mkdtempSync(join(tmpdir(), 'schism-replay-'))
 afterAll(() => rmSync(store, { recursive: true }))
 
 test('both runs of a plan have verdicts, and the dirty read occurs without faults', async () => {
-  const plan = join(root, 'corpus/findings/raft/RA4/plan.json')
-  const asked = ['test', 'raft', '--cluster', 'docker', '--plan', plan, '--repeat', '2', '--json']
+  const finding = join(root, 'corpus/findings/raft/RA4')
+  const asked = ['replay', finding, '--cluster', 'docker', '--runs', '2', '--json']
   const { stdout, stderr } = await execa(
     'node',
     [join(root, 'bin/schism.mjs'), ...asked, '--store', store],

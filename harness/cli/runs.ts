@@ -1,91 +1,107 @@
 /** `schism runs`: list runs, newest first. */
 
-import { relative, resolve } from 'node:path'
-import type ms from 'ms'
-import parseMs from 'ms'
+import { relative } from 'node:path'
+import { parseOption } from '../../checkers/options.ts'
 import { RunIndex } from '../../results/archive/index.ts'
 import { rowOutcomes } from '../../results/archive/row.ts'
 import { type Selection, selectRuns } from '../../results/archive/select.ts'
 import { defined } from '../../results/defined.ts'
+import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { runsText } from '../../results/report/runs-text.ts'
 import { counted } from '../../results/report/text.ts'
-import { LARGEST_SEED } from '../../results/run-spec.ts'
+import { LARGEST_SEED } from '../../results/run-parameters.ts'
 import { suggestion } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
-import { type ExitCode, exitCodes, UsageError } from '../errors.ts'
-import { type Arguments, type Command, printJson, storeOption, valueOption } from './command.ts'
+import { UsageError } from '../errors.ts'
+import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
+import { storeOf, storeOption } from './shared-options.ts'
 
-export const runsCommand: Command = {
+const list = { type: 'text', repeats: 'option' } as const
+
+const options = {
+  system: { ...list, summary: 'only these systems, separated by commas' },
+  workload: { ...list, summary: 'only these workloads', alias: 'w' },
+  faults: { ...list, summary: 'only runs with all of these faults', alias: 'f' },
+  outcome: { ...list, summary: `only this outcome: ${rowOutcomes.join(', ')}` },
+  seed: { type: 'integer', min: 0, max: LARGEST_SEED, summary: 'only this seed' },
+  since: {
+    type: 'text',
+    summary: 'only runs since then: 2h, 7d, or a date such as 2026-11-21 or 2026-11-21T16:00',
+  },
+  search: { type: 'text', summary: 'only runs that contain these words' },
+  limit: {
+    type: 'integer',
+    min: 1,
+    max: 1e6,
+    summary: 'maximum number of runs to list',
+    default: 50,
+  },
+  ...storeOption,
+} as const
+
+export const runsCommand = defineCommand({
   command: 'runs',
   describe: 'list runs, newest first',
-  options: {
-    system: valueOption('only these systems, separated by commas'),
-    workload: valueOption('only these workloads', { alias: 'w' }),
-    faults: valueOption('only runs with all of these faults', { alias: 'f' }),
-    outcome: valueOption(`only this outcome: ${rowOutcomes.join(', ')}`),
-    seed: valueOption('only this seed'),
-    since: valueOption(
-      'only runs since then: 2h, 7d, or a date such as 2026-11-21 or 2026-11-21T16:00',
-    ),
-    search: valueOption('only runs that contain these words'),
-    limit: valueOption('maximum number of runs', { default: '50' }),
-    store: storeOption,
-  },
+  options,
   examples: [
     ['runs --outcome violation', 'all runs with a violation'],
     ['runs --system etcd,raft --since 7d --json', 'the last week, for programs'],
     ['runs --quiet --limit 1', 'only the ID of the newest run'],
   ],
   run: runs,
-}
+})
 
-async function runs(args: Arguments): Promise<ExitCode> {
+async function runs(args: Arguments<typeof options>): Promise<readonly Conclusion[]> {
   const selection = parseSelection(args)
-  const limit = args.whole('limit', 1, 1e6)!
-  const store = resolve(args.text('store')!)
+  const limit = args.limit
+  const store = storeOf(args)
   const all = new RunIndex(store).rows()
   const matched = selectRuns(all, selection)
   const shown = matched.slice(0, limit)
-  if (args.flag('json')) {
+  if (args.json) {
     printJson({ store, total: all.length, matched: matched.length, runs: shown })
-    return exitCodes.valid
+    return [VALID]
   }
-  if (args.flag('quiet')) {
+  if (args.quiet) {
     for (const { id } of shown) console.log(id)
-    return exitCodes.valid
+    return [VALID]
   }
   for (const text of shown.length === 0 ? [] : runsText(shown, width())) console.log(text)
   const place = relative(process.cwd(), store) || '.'
   const left = matched.length - shown.length
   const more = left === 0 ? '' : `, ${left} more with --limit ${matched.length}`
   console.log(`${counted(matched.length, 'run')} of ${all.length} in ${place}${more}`)
-  return exitCodes.valid
+  return [VALID]
 }
 
 /** Line width: that of the terminal, otherwise 160 columns for logs. */
 const width = (): number => Math.max(100, process.stdout.columns ?? 160)
 
-const parseSelection = (args: Arguments): Selection => {
-  const since = args.text('since')
-  const outcomes = args.list('outcome')
+const parseSelection = (args: Arguments<typeof options>): Selection => {
+  const since = args.since
+  const outcomes = splitLists(args.outcome)
   for (const outcome of outcomes)
     if (!rowOutcomes.some((known) => known === outcome))
       throw new UsageError(`--outcome ${outcome}: unknown${suggestion(outcome, rowOutcomes)}`)
   return {
-    systems: args.list('system'),
-    workloads: args.list('workload'),
-    faults: args.list('faults'),
+    systems: splitLists(args.system),
+    workloads: splitLists(args.workload),
+    faults: splitLists(args.faults),
     outcomes,
-    ...defined({ search: args.text('search'), seed: args.whole('seed', 0, LARGEST_SEED) }),
+    ...defined({ search: args.search, seed: args.seed }),
     ...(since === undefined ? {} : { since: timeOf(since) }),
   }
 }
 
+const age = { type: 'duration', unit: 'ms', min: 0, max: 36_500 * 86_400_000, summary: '' } as const
+
 /** Converts a duration before now, or a date, to ISO 8601. */
 const timeOf = (text: string): string => {
   const date = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN
-  const ago = parseMs(text as ms.StringValue)
-  const at = Number.isNaN(date) ? wallTime().getTime() - (ago ?? Number.NaN) : date
+  const ago = parseOption(age, text)
+  const at = Number.isNaN(date)
+    ? wallTime().getTime() - ('value' in ago ? ago.value : Number.NaN)
+    : date
   if (Number.isNaN(at))
     throw new UsageError(
       `--since ${text}: expected a duration such as 2h or 7d, or a date such as 2026-11-21`,

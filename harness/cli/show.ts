@@ -1,37 +1,50 @@
 /** `schism show`: prints the report of a stored run without checking it again. Tolerates damaged files. */
+
 import { existsSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
-import { resolveRun } from '../../results/archive/resolve.ts'
+import { basename, join } from 'node:path'
 import { outcomeOf } from '../../results/archive/row.ts'
 import { readStored, toldVerdict } from '../../results/archive/stored.ts'
 import { storedHistory } from '../../results/archive/stored-history.ts'
+import { describeControl, type KnownBug } from '../../results/known-bug.ts'
+import { type Conclusion, VIOLATION } from '../../results/outcome.ts'
 import { consoleReport } from '../../results/report/console.ts'
+import type { Share } from '../../results/sequential-test.ts'
 import { files } from '../../results/store.ts'
-import { type ExitCode, exitCodes } from '../errors.ts'
 import { readLogs } from '../judge/report.ts'
-import { exitCodeOf } from '../judge/verdict-exit.ts'
-import { type Arguments, type Command, printJson, runArgument, storeOption } from './command.ts'
+import { findRunArgument } from '../replay/find-run.ts'
+import { type Arguments, defineCommand, printJson } from './command.ts'
+import { runArgument, storeOf, storeOption } from './shared-options.ts'
 
-export const showCommand: Command = {
+const positional = { run: runArgument }
+
+export const showCommand = defineCommand({
   command: 'show <run>',
   describe: 'print the report of a run; the exit code is that of its verdict',
-  positional: { run: runArgument },
-  options: { store: storeOption },
+  positional,
+  options: storeOption,
   examples: [
     ['show latest', 'the last run'],
     ['show 20261121T0457 --json', 'a run by the start of its ID, for programs'],
   ],
   run: show,
-}
+})
 
-async function show(args: Arguments): Promise<ExitCode> {
-  const folder = resolveRun(resolve(args.text('store')!), args.text('run')!)
+async function show(
+  args: Arguments<typeof positional & typeof storeOption>,
+): Promise<readonly Conclusion[]> {
+  const found = findRunArgument(storeOf(args), args.run)
+  if ('knownBug' in found) {
+    if (args.json) printJson(found)
+    else console.log(describeKnownBug(found.name, found.knownBug))
+    return [VIOLATION]
+  }
+  const { folder } = found
   const stored = readStored(folder)
   const { run, verdict } = stored
   const { history, numbers, missing } = storedHistory(stored)
   const reportPath = join(folder, files.report)
   const report = existsSync(reportPath) ? reportPath : undefined
-  if (args.flag('json')) {
+  if (args.json) {
     printJson({
       id: run?.id ?? basename(folder),
       folder,
@@ -43,7 +56,21 @@ async function show(args: Arguments): Promise<ExitCode> {
     const told = toldVerdict(stored, missing)
     const logs = run === undefined ? [] : await readLogs(folder, run, told, history)
     const text = consoleReport({ run, verdict: told, history, folder, reportPath: report, logs })
-    console.log(args.flag('quiet') ? text.split('\n\n')[0] : text)
+    console.log(args.quiet ? text.split('\n\n')[0] : text)
   }
-  return verdict === undefined ? exitCodes.unknown : exitCodeOf(verdict)
+  return [toldVerdict(stored, missing)]
+}
+
+const describeKnownBug = (name: string, bug: KnownBug): string => {
+  const { system, title, source, fixedIn, affected, recorded } = bug
+  const seen = (runs: Share | undefined): string =>
+    runs === undefined ? '' : `: seen in ${runs.violations} of ${runs.runs} runs`
+  return [
+    `KNOWN BUG  ${system}: ${title}`,
+    '',
+    `source     ${source}; fixed in: ${fixedIn}`,
+    `affected   ${affected}${seen(recorded?.affected)}`,
+    `control    ${describeControl(bug)}${seen(recorded?.control)}`,
+    `repeat     npx schism replay ${name}`,
+  ].join('\n')
 }

@@ -1,136 +1,154 @@
-/** `schism shrink`, and `schism reproduce RUN`: turn a run with a violation into a small finding that replays exactly. */
-import { resolve } from 'node:path'
-import type { Options } from 'yargs'
+/** `schism shrink`: minimizes the violation of any run, and stores the smallest run as a finding. */
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import {
+  type Conclusion,
+  conclude,
+  concludeWith,
+  INTERRUPTION,
+  VIOLATION,
+} from '../../results/outcome.ts'
+import { readRun } from '../../results/read-run.ts'
+import { counted } from '../../results/report/text.ts'
+import { EXECUTED, executedSchedule } from '../../results/schedule.ts'
+import { files } from '../../results/store.ts'
 import { monotonicMs } from '../clock.ts'
-import { EnvironmentError, type ExitCode, exitCodes, UsageError } from '../errors.ts'
-import { ContainerPlayers, readTrial } from '../hunt/container-players.ts'
-import { minimizeExactly, playVariant } from '../hunt/containers.ts'
-import { findFirst } from '../hunt/players.ts'
-import { playRunsHere } from '../hunt/run-place.ts'
-import { describeSize } from '../hunt/size.ts'
-import type { HuntTarget } from '../hunt/trial.ts'
-import { violationOf } from '../hunt/violation.ts'
+import { UsageError } from '../errors.ts'
+import { describeResult, type RunResult } from '../executor/executor.ts'
 import { judgeRun } from '../judge/judge.ts'
+import type { CheckLimits } from '../judge/limits.ts'
+import { ExecutedCandidates, minimize } from '../minimize/minimize.ts'
+import { withNextSeeds } from '../minimize/minimizer.ts'
+import { findViolation, type Violation } from '../minimize/violation.ts'
 import { listNearbyRuns } from '../replay/nearby-runs.ts'
-import { runTest } from '../run/run.ts'
-import { createEnvironment, createMachine } from '../user-systems/resolve.ts'
-import { type Arguments, type Command, printJson, valueOption } from './command.ts'
-import { type OpenedRun, openRecorded, recordedOptions } from './recorded.ts'
+import type { Recorded } from '../replay/recorded.ts'
+import { backends } from '../run/backends.ts'
+import { readJson } from '../schedule/read.ts'
+import { defineCommand, printJson } from './command.ts'
+import { createProgress, withExecution } from './execution.ts'
+import { describeMinimized, minimizedDocument } from './minimized.ts'
+import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
+import { budgetOption, checkLimitsOf, minimizeOptions, storeOf } from './shared-options.ts'
 
-export const shrinkOptions: Readonly<Record<string, Options>> = {
-  budget: valueOption(
-    'time after which the search for a violation from containers starts no more runs',
-    {
-      default: '15m',
-    },
-  ),
-  shrink: valueOption('time after which minimizing starts no more runs', { default: '15m' }),
-  keep: valueOption('save the minimized run to this findings folder, such as findings'),
-  ...recordedOptions,
-}
-
-export const shrinkCommand: Command = {
+export const shrinkCommand = defineCommand({
   command: 'shrink <run>',
-  describe:
-    'minimize the violation of a run to a finding that replays exactly; exits with 1 like that run',
-  positional: {
-    run: { describe: 'ID of a run or a part of it, latest, or the folder of a run or a finding' },
+  describe: 'minimize the violation of a run to a finding; exits with 1 like that run',
+  positional: recordedArgument,
+  parameters: { cluster: 'where the run took place' },
+  options: {
+    ...minimizeOptions,
+    budget: { ...budgetOption, usually: 'as for a hunt; it limits the search for the violation' },
+    ...recordedOptions,
   },
-  options: shrinkOptions,
   examples: [
-    ['shrink latest --keep findings', 'after "schism test etcd --cluster vm" found a violation'],
+    ['shrink latest --keep findings', 'the last run, saved as a regression test'],
+    [
+      'shrink latest --cluster vm',
+      'a violation in containers becomes a small finding that replays exactly',
+    ],
   ],
   interrupted: 'interrupted: keeping the smallest run so far',
-  run: (args, signal) => shrinkRun(args.text('run')!, args, signal),
+  async run(args, signal) {
+    const recorded = await openRecorded(args, { cluster: args.parameters.cluster })
+    const { run, found, anomaly } = recorded
+    if (anomaly === undefined)
+      throw new UsageError(`${args.run}: expected a finding, or a run with a violation`)
+    const { hunt, isInMemory } = backends[run.cluster]
+    const progress = createProgress(args)
+    const printLine = (line: string): void => progress.printLine(line)
+    const session = {
+      title: `schism shrink ${run.system}`,
+      runs: [run],
+      store: storeOf(args),
+      progress,
+    }
+    return withExecution(args, session, async (execution) => {
+      const executor = isInMemory ? execution.local : execution.executor
+      const begun = monotonicMs()
+      const end = begun + (args.budget ?? hunt.budgetMs)
+      const options = { executor, catalog: found.catalog, printLine, signal }
+      const stored = await readViolation(recorded, anomaly, checkLimitsOf(args))
+      const { first, runs, last } =
+        stored && !recorded.isChanged
+          ? { first: stored, runs: 0, last: undefined }
+          : await searchViolation(recorded, stored, { ...options, anomaly, end })
+      if (first === undefined) {
+        const conclusion = concludeMissing(anomaly, runs, last, signal)
+        if (args.json) printJson({ ...conclusion, runs })
+        else console.log(conclusion.reasons[0]!.message)
+        return [conclusion]
+      }
+      const minimized = await minimize(first, {
+        ...options,
+        limitMs: args.shrink ?? hunt.shrinkMs,
+        effort: { runs, tookMs: monotonicMs() - begun },
+        findings: args.keep && resolve(args.keep),
+      })
+      if (args.json) printJson({ ...VIOLATION, runs, ...minimizedDocument(minimized) })
+      else console.log(describeMinimized(minimized))
+      return [VIOLATION]
+    })
+  },
+})
+
+/** The violation in the stored files. A simulation is quicker to repeat, which also shows that it still fails. */
+const readViolation = async (
+  { folder, cluster }: Recorded,
+  anomaly: string,
+  limits: CheckLimits,
+): Promise<Violation | undefined> => {
+  if (folder === undefined || backends[cluster].isInMemory) return undefined
+  if (![files.run, files.history, EXECUTED].every((name) => existsSync(join(folder, name))))
+    return undefined
+  const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
+  const executed = executedSchedule.parse(readJson(join(folder, EXECUTED)))
+  return findViolation({ ...judged, folder, run: readRun(folder), executed, tookMs: 0 }, anomaly)
 }
 
-/** A run in containers is first reproduced in the machine. */
-export const shrinkRun = async (
-  text: string,
-  args: Arguments,
-  signal: AbortSignal,
-): Promise<ExitCode> => {
-  const [budgetMs, shrinkMs] = [args.durationMs('budget')!, args.durationMs('shrink')!]
-  const opened = await openRecorded(text, args, signal)
-  const { found, printLine, threads } = opened
-  const { result, violation } = await loadViolation(text, opened)
-  const { run, proof } = violation
-  const machine =
-    run.cluster === 'sim' ? undefined : await createMachine(found, { progress: printLine })
-  const containers = { abilities: [], words: found.words, variables: found.variables }
-  const target: HuntTarget = {
-    system: found.name,
-    options: {},
-    timeLimitS: run.timeLimitS,
-    containers,
-  }
-  const place = playRunsHere(opened.found, { ...opened, machine })
-  const players = new ContainerPlayers({ ...opened, target, place, hasSeeds: true })
-  players.addResult(result)
-  const keep = args.text('keep')
-  const settings = { ...opened, target, players, shrinkMs, findings: keep && resolve(keep) }
-  const begun = monotonicMs()
-  const isOver = (): boolean => signal.aborted || monotonicMs() - begun > budgetMs
-  const isExact = run.cluster === 'vm' || run.cluster === 'sim'
-  if (!isExact)
+/** Runs of the same specification, each with another seed, after which the violation counts as not reproduced. */
+const ATTEMPTS = { inMemory: 48, otherwise: 5 }
+
+type SearchOptions = ConstructorParameters<typeof ExecutedCandidates>[1] & {
+  readonly anomaly: string
+  /** No run starts after this time, ms. */
+  readonly end: number
+}
+
+/** Executes the run until it shows the anomaly. The machine is so different that it gets variants of a stored run. */
+const searchViolation = async (
+  { run }: Recorded,
+  stored: Violation | undefined,
+  options: SearchOptions,
+) => {
+  const { anomaly, end, printLine } = options
+  const candidates = new ExecutedCandidates(anomaly, options)
+  const attempts = backends[run.cluster].isInMemory ? ATTEMPTS.inMemory : ATTEMPTS.otherwise
+  const isMoved = stored !== undefined && run.cluster === 'vm'
+  if (isMoved)
     printLine(
-      `searching the machine for another ${proof.anomaly.type}; in containers: ${proof.anomaly.summary}`,
+      `searching the machine for another ${anomaly}; in containers: ${stored.anomaly.summary}`,
     )
-  const first = isExact
-    ? violation
-    : await findFirst(listNearbyRuns(violation), threads, isOver, (one) =>
-        playVariant(one, proof.anomaly.type, settings),
-      )
-  const runs = players.played
-  if (first === undefined) {
-    players.removeCandidatesExcept(violation)
-    if (args.flag('json')) printJson({ runs })
-    else
-      console.log(
-        `no ${proof.anomaly.type} in ${runs} runs in the machine; a larger --budget tries more`,
-      )
-    return signal.aborted ? exitCodes.interrupted : exitCodes.unknown
-  }
-  printLine('minimizing')
-  const hunted = { trials: { length: runs }, tookMs: monotonicMs() - begun }
-  const { folder, finding, record, reportText } = await minimizeExactly(hunted, first, settings)
-  if (args.flag('json'))
-    printJson({ runs, candidates: players.played - runs, folder, finding, hunt: record })
-  else {
-    console.log(
-      `${reportText.text}\n\nminimized: ${describeSize(record.before)} -> ${describeSize(record.after)}`,
-    )
-    if (finding !== undefined) console.log(`saved to ${finding}`)
-  }
-  return exitCodes.violation
+  let first: Violation | undefined
+  await candidates.execute(
+    isMoved ? listNearbyRuns({ ...stored, run }) : withNextSeeds(run, attempts),
+    () => first !== undefined || monotonicMs() >= end,
+    (_, shown) => {
+      if (shown && shown.run.seed < (first?.run.seed ?? Infinity)) first = shown
+    },
+  )
+  candidates.removeFoldersExcept(first?.result.folder ?? stored?.result.folder)
+  return { first, runs: candidates.count, last: candidates.last }
 }
 
-/** A finding without its run is played first. */
-const loadViolation = async (text: string, opened: OpenedRun) => {
-  const {
-    recorded: { folder, run, anomaly },
-    found,
-    budget,
-  } = opened
-  const planned = {
-    ...opened.plan(),
-    ...(found.system.program && !opened.recorded.request.cluster && { cluster: 'sim' as const }),
-  }
-  const result =
-    run === undefined
-      ? await runTest({
-          ...opened,
-          run: planned,
-          environment: await createEnvironment(found, planned),
-        })
-      : { folder, run, ...(await judgeRun({ path: folder }, budget, 'report')) }
-  const { outcome, problems } = result.verdict
-  if (run === undefined && outcome === 'environment') throw new EnvironmentError(problems[0]!)
-  const violation =
-    outcome === 'violation' ? violationOf(await readTrial(result), anomaly) : undefined
-  if (violation === undefined)
-    throw new UsageError(
-      `${text}: expected a run with ${anomaly ?? 'a violation'}, but its outcome is "${outcome}"`,
-    )
-  return { result, violation }
+const concludeMissing = (
+  anomaly: string,
+  runs: number,
+  last: RunResult | undefined,
+  signal: AbortSignal,
+): Conclusion => {
+  if (signal.aborted) return conclude([INTERRUPTION])
+  if (last?.verdict.outcome === 'error') return conclude(last.verdict.reasons)
+  const why =
+    last && last.verdict.outcome !== 'valid' ? `; the last one: ${describeResult(last)}` : ''
+  return concludeWith('not-reproduced', `no ${anomaly} in ${counted(runs, 'run')}${why}`)
 }

@@ -4,8 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { commandIn } from '../testing/command.ts'
-import { Arguments } from './command.ts'
-import { parseSystem } from './system-options.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-given-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -57,20 +55,25 @@ describe('invalid systems are refused', () => {
 })
 
 describe('options that do not fit together', () => {
-  test.each<[Record<string, unknown>, RegExp]>([
-    [{ client: 'redis' }, /^--client: only works with --compose or --hosts$/],
-    [{ compose: 'a.yml', system: 'etcd' }, /cannot be combined with the system etcd$/],
-    [{ compose: 'a.yml', client: 'redis' }, /^--compose a\.yml: expected --service GLOB$/],
-    [{ compose: 'a.yml', service: ['a'] }, /^--compose a\.yml: expected --client NAME$/],
-    [{ compose: 'a.yml', service: ['a'], client: 'redis', port: '0' }, /^--port 0: expected/],
-    [{ compose: 'a.yml', service: ['a'], client: 'redis', name: 'A/B' }, /^--name A\/B: expected/],
-  ])('%j', (values, message) => {
-    expect(() => parseSystem(new Arguments(values))).toThrow(message)
+  test.each([
+    ['--client redis', /--client: only works with --compose or --hosts$/],
+    ['etcd --compose a.yml', /cannot be combined with the system etcd$/],
+    ['--compose a.yml --client redis', /--compose a\.yml: expected --service GLOB$/],
+    ['--compose a.yml --service a', /--compose a\.yml: expected --client NAME$/],
+    ['--compose a.yml --service a --client redis --port 0', /--port 0: expected/],
+    ['--compose a.yml --service a --client redis --name A/B', /--name A\/B: expected/],
+  ])('%s', async (words, message) => {
+    expect(await schism('test', ...words.split(' '))).toMatchObject({
+      exitCode: 254,
+      stderr: expect.stringMatching(message),
+    })
   })
 
-  test('services are separated by commas, or given again', () => {
-    const given = { compose: 'a.yml', service: ['a,b', 'c*'], client: 'redis' }
-    expect(parseSystem(new Arguments(given))).toMatchObject({ services: ['a', 'b', 'c*'] })
+  test('services are separated by commas, or given again', async () => {
+    writeFileSync(join(folder, 'two.yml'), 'services:\n  a: {image: a}\n  b: {image: a}\n')
+    const start = 'test --compose two.yml --client redis --service'.split(' ')
+    for (const services of [['a,b,c*'], ['a', '--service', 'c*']])
+      expect((await schism(...start, ...services)).stderr).toMatch(/c\*/)
   })
 })
 

@@ -1,91 +1,131 @@
 /** Options that choose the system: one from the catalog, a file, services of a compose file, a program, or hosts. */
-
-import type { Options } from 'yargs'
 import { defined } from '../../results/defined.ts'
-import { loadCatalog, loadPlugIn, namesOf } from '../catalog.ts'
+import type { UserSystem } from '../../results/user-system.ts'
+import { namesOf } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import { withOwnWorkloads } from '../judge/own-workloads.ts'
-import { type GivenSystem, type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
-import { type Arguments, valueOption } from './command.ts'
+import { looksLikeFile } from '../judge/user-file.ts'
+import { loadSystem, nameOption, type ResolvedSystem } from '../user-systems/resolve.ts'
+import { type Arguments, type CommandOptions, splitLists } from './command.ts'
 
-export const systemOptions: Readonly<Record<string, Options>> = {
-  compose: valueOption('test services of this Docker Compose file; further files override it', {
-    array: true,
-  }),
-  'env-file': valueOption(
-    'with --compose: file with variables; default: .env beside the compose file',
-    { array: true },
-  ),
-  service: valueOption("with --compose: services to test, as names or globs ('node*')", {
-    array: true,
-  }),
-  client: valueOption(
-    'with --compose or --hosts: client to use: NAME or stdio:COMMAND (see "schism list")',
-  ),
-  helper: valueOption(
-    'with --compose: further services to start, though no tested service depends on them',
-    { array: true },
-  ),
-  port: valueOption('with --compose: port for clients, if the file names several ports or none'),
-  name: valueOption('name of your system in results; default: name of the file or folder'),
-  'ask-leader': {
-    type: 'boolean',
-    describe: 'with the clients http and stdio: ask each node whether it leads',
+export const systemArgument = {
+  system: { type: 'text', summary: 'system (see "schism list"), or a file such as ./my-system.ts' },
+} as const satisfies CommandOptions
+
+const text = { type: 'text', group: 'system' } as const
+
+export const systemOptions = {
+  compose: {
+    ...text,
+    summary: 'test services of this Docker Compose file; further files override it',
+    repeats: 'words',
   },
-  program: valueOption(
-    "test a Maelstrom program: a file or a command; --bin and Maelstrom's other options work too",
-  ),
-  hosts: valueOption(
-    'test servers that already run: HOST:PORT or NAME=HOST:PORT, separated by commas',
-  ),
-  'fault-command': valueOption(
-    'with --hosts: FAULT=COMMAND that injects a fault on {node}, {host}, {port}',
-  ),
-  'heal-command': valueOption('with --hosts: FAULT=COMMAND that heals the fault'),
-  'evidence-command': valueOption(
-    'with --hosts: FAULT=COMMAND that succeeds only while the fault is in effect',
-  ),
-}
+  'env-file': {
+    ...text,
+    summary: 'with --compose: file with variables; default: .env beside the compose file',
+    repeats: 'words',
+  },
+  service: {
+    ...text,
+    summary: "with --compose: services to test, as names or globs ('node*')",
+    repeats: 'words',
+  },
+  client: {
+    ...text,
+    summary: 'with --compose or --hosts: client to use: NAME or stdio:COMMAND (see "schism list")',
+  },
+  helper: {
+    ...text,
+    summary: 'with --compose: further services to start, though no tested service depends on them',
+    repeats: 'words',
+  },
+  port: {
+    type: 'integer',
+    min: 1,
+    max: 65_535,
+    summary: 'with --compose: port for clients, if the file names several ports or none',
+    group: 'system',
+  },
+  name: { ...text, summary: 'name of your system in results; default: name of the file or folder' },
+  'ask-leader': {
+    type: 'flag',
+    summary: 'with the clients http and stdio: ask each node whether it leads',
+    group: 'system',
+  },
+  program: {
+    ...text,
+    summary:
+      "test a Maelstrom program: a file or a command; --bin and Maelstrom's other options work too",
+  },
+  hosts: {
+    ...text,
+    summary: 'test servers that already run: HOST:PORT or NAME=HOST:PORT, separated by commas',
+    repeats: 'option',
+  },
+  'fault-command': {
+    ...text,
+    summary: 'with --hosts: FAULT=COMMAND that injects a fault on {node}, {host}, {port}',
+    repeats: 'option',
+  },
+  'heal-command': {
+    ...text,
+    summary: 'with --hosts: FAULT=COMMAND that heals the fault',
+    repeats: 'option',
+  },
+  'evidence-command': {
+    ...text,
+    summary: 'with --hosts: FAULT=COMMAND that succeeds only while the fault is in effect',
+    repeats: 'option',
+  },
+} as const satisfies CommandOptions
+
+type SystemOption = keyof typeof systemOptions
+export type SystemArguments = Arguments<typeof systemArgument & typeof systemOptions>
 
 /** The options that go with each way to give a system. */
-const companions: Readonly<Record<string, readonly string[]>> = {
+const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>>> = {
   compose: ['env-file', 'service', 'client', 'helper', 'port', 'name', 'ask-leader'],
   program: ['name'],
   hosts: ['client', 'name', 'ask-leader', 'fault-command', 'heal-command', 'evidence-command'],
 }
 
-/** These take long to load, and neither programs nor the other systems need them. */
-const WITH_DRIVERS = ['systems', 'protocols'] as const
-
-/** Finds the system and, if it is a file, the workload. @throws UsageError */
-export const loadSystem = async (
-  args: Arguments,
-  variables: ResolvedSystem['variables'] = {},
-): Promise<ResolvedSystem> => {
+/** Loads the system and, if it is a file, the workload. @throws UsageError */
+export const loadGivenSystem = async (args: SystemArguments): Promise<ResolvedSystem> => {
+  const { workload = '', image, systemVersion } = args.parameters
   const given = parseSystem(args)
-  const system = typeof given === 'string' ? await loadPlugIn('systems', given) : undefined
-  const loaded = await loadCatalog(undefined, system || args.text('program') ? WITH_DRIVERS : [])
-  const catalog = system ? { ...loaded, systems: new Map([[given as string, system]]) } : loaded
-  return resolveSystem(given, {
-    catalog: await withOwnWorkloads(catalog, args.texts('workload')),
-    folder: process.cwd(),
-    variables,
+  const found = await loadSystem({
+    system: typeof given === 'string' ? given : '',
+    userSystem: given,
+    ...(looksLikeFile(workload) && { workloadFile: workload }),
   })
+  if (image !== undefined && args.compose.length > 0)
+    throw new UsageError(
+      `--image ${image}: cannot be combined with --compose, because the compose file sets the images`,
+    )
+  const hasVersion = ![undefined, found.system.version].includes(systemVersion)
+  if (found.cluster !== undefined && (image !== undefined || hasVersion))
+    throw new UsageError(
+      `--${hasVersion ? 'version' : 'image'}: cannot be combined with ${nameOption(found)}`,
+    )
+  return found
 }
 
 /** @throws UsageError if there is no system, or more than one */
-export const parseSystem = (args: Arguments): GivenSystem => {
-  const system = args.text('system')
-  const given = Object.keys(systemOptions).filter((option) => args.texts(option).length > 0)
+export const parseSystem = (args: SystemArguments): UserSystem => {
+  const { system, name } = args
+  const valuesOf = (option: SystemOption) => [args[option] ?? []].flat()
+  const all = Object.keys(systemOptions) as readonly SystemOption[]
+  const given = all.filter((option) => valuesOf(option).length > 0)
   const [way, other] = given.filter((option) => option in companions)
-  const place = `--${way} ${args.texts(way ?? '')[0]}`
+  const place = way && `--${way} ${valuesOf(way)[0]}`
   if (way !== undefined && (other ?? system) !== undefined)
     throw new UsageError(
       `${place}: cannot be combined with ${other === undefined ? `the system ${system}` : `--${other}`}`,
     )
-  const astray = given.find((option) => option !== way && !companions[way ?? '']?.includes(option))
+  const astray = given.find(
+    (option) => option !== way && !(way && companions[way]!.includes(option)),
+  )
   if (astray !== undefined) {
-    const ways = Object.keys(companions).filter((one) => companions[one]!.includes(astray))
+    const ways = all.filter((one) => companions[one]?.includes(astray))
     throw new UsageError(`--${astray}: only works with --${ways.join(' or --')}`)
   }
   if (system !== undefined) return system
@@ -93,40 +133,39 @@ export const parseSystem = (args: Arguments): GivenSystem => {
     throw new UsageError(
       'expected a system from "schism list", a file (./my-system.ts), --compose FILE, --program FILE or --hosts HOST:PORT',
     )
-  const demand = (option: string, value: string): string => {
-    if (args.list(option).length === 0)
-      throw new UsageError(`${place}: expected --${option} ${value}`)
-    return option
-  }
-  const name = args.text('name')
   if (name !== undefined && !/^[a-z0-9][a-z0-9_-]*$/.test(name))
     throw new UsageError(`--name ${name}: expected lowercase letters, digits, - and _`)
-  const common = defined({
-    name,
-    askLeader: args.answer('ask-leader'),
-  })
-  if (way === 'program') {
-    const workload = args.text(
-      demand('workload', `and one of ${namesOf('programWorkloads').join(', ')}`),
-    )!
-    return { ...common, program: args.text('program')!, workload }
+  const demand = <T extends string | readonly string[]>(value: T | undefined, what: string): T => {
+    if (value === undefined || value.length === 0)
+      throw new UsageError(`${place}: expected ${what}`)
+    return value
   }
+  if (way === 'program') {
+    const known = namesOf('programWorkloads').join(', ')
+    const workload = demand(args.parameters.workload, `--workload and one of ${known}`)
+    return { program: args.program!, workload, ...defined({ name }) }
+  }
+  const common = defined({ name, askLeader: args['ask-leader'] })
   if (way === 'hosts')
     return {
-      ...{
-        ...common,
-        hosts: args.list(demand('hosts', 'HOST:PORT')),
-        client: args.text(demand('client', 'NAME'))!,
-      },
-      faultCommand: args.texts('fault-command'),
-      healCommand: args.texts('heal-command'),
-      evidenceCommand: args.texts('evidence-command'),
+      hosts: demand(splitLists(args.hosts), '--hosts HOST:PORT'),
+      client: demand(args.client, '--client NAME'),
+      ...common,
+      ...withoutEmpty({
+        faultCommand: args['fault-command'],
+        healCommand: args['heal-command'],
+        evidenceCommand: args['evidence-command'],
+      }),
     }
   return {
-    ...{ ...common, compose: args.texts('compose'), envFiles: args.texts('env-file') },
-    services: args.list(demand('service', 'GLOB')),
-    client: args.text(demand('client', 'NAME'))!,
-    helpers: args.list('helper'),
-    ...defined({ port: args.whole('port', 1, 65_535) }),
+    compose: args.compose,
+    services: demand(splitLists(args.service), '--service GLOB'),
+    client: demand(args.client, '--client NAME'),
+    ...common,
+    ...withoutEmpty({ envFiles: args['env-file'], helpers: splitLists(args.helper) }),
+    ...defined({ port: args.port }),
   }
 }
+
+const withoutEmpty = <T extends Record<string, readonly string[]>>(lists: T): Partial<T> =>
+  Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0)) as Partial<T>

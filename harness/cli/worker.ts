@@ -1,31 +1,40 @@
-/** `schism worker`: plays the runs that other commands put into a queue, until Ctrl-C. */
-import { type ExitCode, exitCodes, messageOf, UsageError } from '../errors.ts'
+/** `schism worker`: executes the runs that other commands put into a queue, until Ctrl-C. */
+import { type Conclusion, concludeWith, VALID } from '../../results/outcome.ts'
+import { type ClusterName, clusterNames } from '../../results/run-parameters.ts'
+import { messageOf, UsageError } from '../errors.ts'
+import { removeLeftovers } from '../executor/local.ts'
 import { identifyBuild } from '../queue/inputs.ts'
 import { inspectMachine } from '../queue/open-queue.ts'
-import { type ClusterName, clusterWords } from '../queue/protocol.ts'
 import { awaitRedis, hidePassword } from '../queue/redis.ts'
 import { QueueWorker } from '../queue/worker.ts'
-import { Progress } from '../run/progress.ts'
-import { type Arguments, type Command, printJson, valueOption } from './command.ts'
+import { backends } from '../run/backends.ts'
+import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
+import { createProgress } from './execution.ts'
+import { budgetOption, jobsOption, timeLimit } from './shared-options.ts'
 
-export const workerCommand: Command = {
-  command: 'worker',
-  describe: 'play the runs of "ci", "hunt" and "campaign" on this machine, until Ctrl-C',
-  options: {
-    queue: valueOption('address of the Redis or Valkey: redis://HOST:PORT; default: $SCHISM_QUEUE'),
-    jobs: valueOption(
-      'runs at the same time; default: one per core, but one in containers and for programs',
-    ),
-    cluster: valueOption(
-      'kinds of runs to take, separated by commas: sim, docker, vm, programs; default: all that work here',
-    ),
-    name: valueOption('name in messages; default: host name and process id'),
-    'run-timeout': valueOption(
-      'end a run that takes longer; default: twice its duration, plus minutes for images and checks',
-    ),
-    budget: valueOption('end after this time, such as 170m; unfinished runs go back to the queue'),
-    once: { type: 'boolean', describe: 'end when the first command that it works for has ended' },
+const options = {
+  queue: { type: 'text', summary: 'Redis of a queue, redis://HOST:PORT', usually: '$SCHISM_QUEUE' },
+  cluster: {
+    type: 'text',
+    summary: 'kinds of runs to take, separated by commas: sim, docker, vm, programs',
+    usually: 'all that work here',
+    repeats: 'option',
   },
+  name: { type: 'text', summary: 'name in messages', usually: 'host name and process id' },
+  'run-timeout': {
+    ...timeLimit,
+    summary: 'end a run that takes longer',
+    usually: 'twice its duration, plus minutes for images and checks',
+  },
+  once: { type: 'flag', summary: 'end when the first command that it works for has ended' },
+  ...jobsOption,
+  budget: { ...budgetOption, usually: 'none; after it, unfinished runs go back to the queue' },
+} as const
+
+export const workerCommand = defineCommand({
+  command: 'worker',
+  describe: 'execute the runs of commands with --queue on this machine, until Ctrl-C',
+  options,
   examples: [
     [
       'worker --queue redis://queue.internal:6379',
@@ -35,49 +44,57 @@ export const workerCommand: Command = {
   ],
   interrupted: 'stopping: unfinished runs go back to the queue',
   run: work,
-}
+})
 
-async function work(args: Arguments, interrupt: AbortSignal): Promise<ExitCode> {
-  const address = args.text('queue') ?? process.env.SCHISM_QUEUE
+async function work(
+  args: Arguments<typeof options>,
+  interrupt: AbortSignal,
+): Promise<readonly Conclusion[]> {
+  const address = args.queue ?? process.env.SCHISM_QUEUE
   if (!address) throw new UsageError('expected --queue redis://HOST:PORT')
-  const timeoutMs = args.durationMs('run-timeout')
-  const budgetMs = args.durationMs('budget')
+  const timeoutMs = args['run-timeout']
+  const budgetMs = args.budget
   const signal = budgetMs ? AbortSignal.any([interrupt, AbortSignal.timeout(budgetMs)]) : interrupt
-  const progress = new Progress(args.flag('quiet') || args.flag('json') ? 'quiet' : 'loud')
+  const progress = createProgress(args)
   const printLine = (line: string): void => progress.printLine(line)
-  const { machine, missing } = await inspectMachine(parseClusters(args), args.whole('jobs', 1, 256))
+  const { machine, missing } = await inspectMachine(
+    parseClusters(splitLists(args.cluster)),
+    args.jobs,
+  )
   for (const line of missing) printLine(line)
   // An earlier worker on this machine may have been killed together with its runs.
-  await machine.clean().catch((error: unknown) => printLine(`warning: ${messageOf(error)}`))
+  await removeLeftovers('docker' in machine.capacity ? 'docker' : 'sim').catch((error: unknown) =>
+    printLine(`warning: ${messageOf(error)}`),
+  )
   const redis = await awaitRedis(address, signal, printLine)
-  if (redis === undefined) return exitCodes.environment
+  if (redis === undefined) return [concludeWith('infrastructure', 'no Redis has answered')]
   const worker = new QueueWorker({
-    ...{ ...machine, address, redis, timeoutMs, printLine, signal },
-    ...{ name: args.text('name'), isOnce: args.flag('once') },
+    ...machine,
+    address,
+    redis,
+    timeoutMs,
+    printLine,
+    signal,
+    name: args.name,
+    isOnce: args.once ?? false,
   })
   const kinds = Object.entries(machine.capacity).map(
-    ([cluster, count]) => `${clusterWords[cluster as ClusterName]} (${count} at a time)`,
+    ([cluster, count]) => `${backends[cluster as ClusterName].label} (${count} at a time)`,
   )
   printLine(
     `worker ${worker.name}, schism ${identifyBuild()}, waits at ${hidePassword(address)} for ${kinds.join(', ')}`,
   )
   await worker.work().finally(() => redis.disconnect())
-  if (args.flag('json')) printJson({ name: worker.name, runs: worker.runs })
-  else console.log(`worker ${worker.name} played ${worker.runs} runs`)
-  return exitCodes.valid
+  if (args.json) printJson({ name: worker.name, runs: worker.runs })
+  else console.log(`worker ${worker.name} executed ${worker.runs} runs`)
+  return [VALID]
 }
 
-const clusters: Readonly<Record<string, ClusterName>> = {
-  sim: 'sim',
-  docker: 'docker',
-  vm: 'vm',
-  programs: 'own',
-}
+const kindsOfRuns = clusterNames.filter((name) => name !== 'hosts')
 
-const parseClusters = (args: Arguments): readonly ClusterName[] => {
-  const words = args.list('cluster')
-  return (words.length === 0 ? Object.keys(clusters) : words).map((word) => {
-    if (Object.hasOwn(clusters, word)) return clusters[word]!
-    throw new UsageError(`--cluster ${word}: expected ${Object.keys(clusters).join(', ')}`)
+const parseClusters = (words: readonly string[]): readonly ClusterName[] =>
+  (words.length === 0 ? kindsOfRuns : words).map((word) => {
+    const cluster = kindsOfRuns.find((name) => name === word)
+    if (cluster !== undefined) return cluster
+    throw new UsageError(`--cluster ${word}: expected ${kindsOfRuns.join(', ')}`)
   })
-}

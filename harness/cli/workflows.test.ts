@@ -141,7 +141,7 @@ describe('GitLab', () => {
       expect(jobs[name].script.every((line: unknown) => typeof line === 'string')).toBe(true)
       expect(jobs[name].artifacts.when).toBe('always')
     }
-    expect(jobs['.schism'].artifacts.reports.junit).toBe('results/ci/junit.xml')
+    expect(jobs['.schism'].artifacts.reports.junit).toBe('results/runs/ci/junit.xml')
   })
 
   test('uses existing options', () => {

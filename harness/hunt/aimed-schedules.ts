@@ -1,10 +1,11 @@
 /** Random fault schedules in which several faults are aimed at the same node or quorum. */
+
 import type { Json } from '../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { Random } from '../plugin/random.ts'
 import type { Topology } from '../plugin/topology.ts'
-import { minorityOf } from '../schedule/targets.ts'
+import { aimAt, minorityOf } from '../schedule/targets.ts'
 import { round } from '../schedule/times.ts'
 
 export interface AimRequest {
@@ -229,14 +230,4 @@ const drawReplicas = ({ members }: Topology, chance: Random): readonly string[] 
   const groups = roles.map((role) => members.filter((member) => member.role === role))
   const large = groups.filter(({ length }) => length > 2)
   return chance.pick([members, ...large]).map(({ name }) => name)
-}
-
-/** The same plan for other nodes, if it names any. */
-export const aimAt = (plan: Json, victim: Json): Json => {
-  if (typeof plan !== 'object' || plan === null) return plan
-  if ('targets' in plan) return { ...plan, targets: victim }
-  const { links } = plan as { readonly links?: Json }
-  return typeof links === 'object' && links !== null && 'of' in links
-    ? { ...plan, links: { ...links, of: victim } }
-    : plan
 }

@@ -1,45 +1,88 @@
-/** Summarizes a hunt: number of runs, outcomes and coverage. */
+/** What the runs of a hunt have covered: workloads, faults and situations. */
+import { type Outcome, outcomes } from '../../results/outcome.ts'
+import { counted } from '../../results/report/text.ts'
+import type { RunRecord } from '../../results/run.ts'
+import { describeResult, type RunResult } from '../executor/executor.ts'
+import type { Activity } from '../judge/activity.ts'
+import { faultsIn, messageKindOf } from '../judge/situations.ts'
+import { describeOutcomes } from './search.ts'
 
-import { faultsIn, messageKindOf } from '../run/situations.ts'
-import type { HuntResult } from './hunt.ts'
-import type { KeptRun } from './keep.ts'
+/** One run, in so few fields that a hunt can keep thousands. */
+export interface RunSummary
+  extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
+    Omit<Activity, 'situations' | 'calls'> {
+  readonly outcome: Outcome
+  /** Absent if the run was not in memory. */
+  readonly simulatedS?: number
+  /** The violation, or why there is no verdict. */
+  readonly says?: string
+}
+
+export class Coverage {
+  readonly runs: RunSummary[] = []
+  /** Combinations of active faults and message types, each once. */
+  readonly situations = new Set<string>()
+  /** The number of runs after which the last new situation appeared. */
+  lastNew = 0
+  /** The time until the end of the last run, ms. */
+  tookMs = 0
+
+  add({ seed, workload, nodes }: RunRecord, result: RunResult, tookMs: number): void {
+    const { verdict, simulatedS, activity = NO_ACTIVITY } = result
+    const { situations, calls: _, ...numbers } = activity
+    const { outcome } = verdict
+    this.runs.push({
+      seed,
+      workload,
+      nodes,
+      outcome,
+      ...numbers,
+      ...(simulatedS !== undefined && { simulatedS }),
+      ...(outcome !== 'valid' && { says: describeResult(result) }),
+    })
+    const before = this.situations.size
+    for (const situation of situations) this.situations.add(situation)
+    if (this.situations.size > before) this.lastNew = this.runs.length
+    this.tookMs = tookMs
+  }
+}
+
+const NO_ACTIVITY: Activity = { operations: 0, faults: {}, together: {}, situations: [], calls: [] }
 
 /** Formats the totals of a hunt in one line. */
-export const describeCounts = ({ trials, tookMs }: HuntResult): string => {
-  const count = (wanted: string): number =>
-    trials.filter(({ outcome }) => outcome === wanted).length
-  const simulatedS = trials.reduce((sum, trial) => sum + trial.simulatedS, 0)
-  const aMinute = (trials.length / tookMs) * 60_000
+export const describeCounts = ({ runs, tookMs }: Coverage): string => {
+  const counts = Object.fromEntries(
+    outcomes.map((wanted) => [wanted, runs.filter(({ outcome }) => outcome === wanted).length]),
+  ) as Record<Outcome, number>
+  const simulatedS = runs.reduce((sum, run) => sum + (run.simulatedS ?? 0), 0)
+  const aMinute = (runs.length / Math.max(1, tookMs)) * 60_000
+  const rate = aMinute < 10 ? aMinute.toFixed(1) : Math.round(aMinute)
   const simulated =
     simulatedS === 0
       ? ''
       : `, ${Math.round(simulatedS)} simulated seconds (${Math.round((simulatedS * 1000) / tookMs)} times real time)`
-  return (
-    `${trials.length} runs (${aMinute < 10 ? aMinute.toFixed(1) : Math.round(aMinute)} a minute)${simulated}: ${count('valid')} valid, ` +
-    `${count('violation')} violations, ${count('unknown')} unknown, ${count('failed')} failed`
-  )
+  return `${counted(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(counts)}`
 }
 
 /** Describes the coverage of the runs. */
-export const describeCoverage = (hunted: HuntResult): readonly string[] => {
-  const { trials, situations, lastNew } = hunted
-  const faults = sumCounts(trials.map((trial) => trial.faults))
-  const pairs = sumCounts(trials.map((trial) => trial.together))
+export const describeCoverage = ({ runs, situations, lastNew }: Coverage): readonly string[] => {
+  const faults = sumCounts(runs.map((run) => run.faults))
+  const pairs = sumCounts(runs.map((run) => run.together))
   const kinds = new Set([...situations].map(messageKindOf))
-  const operations = trials.reduce((sum, trial) => sum + trial.operations, 0)
-  const reported = trials.flatMap(({ leaderChanges }) => leaderChanges ?? [])
+  const operations = runs.reduce((sum, run) => sum + run.operations, 0)
+  const reported = runs.flatMap(({ leaderChanges }) => leaderChanges ?? [])
   const changes = reported.length === 0 ? 'unknown' : reported.reduce((sum, n) => sum + n, 0)
-  const isSimulated = trials.some(({ simulatedS }) => simulatedS > 0)
+  const isSimulated = runs.some(({ simulatedS }) => simulatedS !== undefined)
   const more = pairs.length > PAIRS ? ` and ${pairs.length - PAIRS} more pairs` : ''
   return [
     `coverage: ${operations} operations, leader changes: ${changes}`,
-    `workloads: ${formatCounts(sumCounts(trials.map(({ workload }) => ({ [workload]: 1 }))))}`,
+    `workloads: ${formatCounts(sumCounts(runs.map(({ workload }) => ({ [workload]: 1 }))))}`,
     ...(faults.length === 0 ? [] : [`faults: ${formatCounts(faults)}`]),
     ...(pairs.length === 0
       ? []
       : [`overlapping faults: ${formatCounts(pairs.slice(0, PAIRS))}${more}`]),
     `situations: ${situations.size} (combinations of ${kinds.size} ${isSimulated ? 'message types' : 'outcomes'} and the active faults); ` +
-      `last new one in run ${lastNew} of ${trials.length}`,
+      `last new one in run ${lastNew} of ${runs.length}`,
   ]
 }
 
@@ -61,7 +104,7 @@ const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
   counts.map(([name, times]) => `${name} ${times}`).join(', ')
 
 /** `coverage` in the JSON document. */
-const coverageDocument = ({ trials, situations, lastNew }: HuntResult): object => {
+export const coverageDocument = ({ runs, situations, lastNew }: Coverage): object => {
   const messages: Record<string, Set<string>> = {}
   for (const situation of situations) {
     messages[messageKindOf(situation)] ??= new Set()
@@ -70,23 +113,10 @@ const coverageDocument = ({ trials, situations, lastNew }: HuntResult): object =
   return {
     situations: situations.size,
     lastNew,
-    faults: Object.fromEntries(sumCounts(trials.map((trial) => trial.faults))),
-    together: Object.fromEntries(sumCounts(trials.map((trial) => trial.together))),
+    faults: Object.fromEntries(sumCounts(runs.map((run) => run.faults))),
+    together: Object.fromEntries(sumCounts(runs.map((run) => run.together))),
     messages: Object.fromEntries(
       Object.entries(messages).map(([kind, faults]) => [kind, [...faults].toSorted()]),
     ),
   }
 }
-
-/** The document of `--json`. */
-export const toJsonDocument = (hunted: HuntResult, kept: KeptRun | undefined): object => ({
-  version: 1,
-  tookMs: Math.round(hunted.tookMs),
-  ...(kept === undefined
-    ? {}
-    : { folder: kept.folder, hunt: kept.record, results: [kept.verdict] }),
-  ...(kept?.finding === undefined ? {} : { finding: kept.finding }),
-  ...(kept?.repeated === undefined ? {} : { repeated: kept.repeated }),
-  coverage: coverageDocument(hunted),
-  trials: hunted.trials,
-})

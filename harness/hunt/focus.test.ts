@@ -5,10 +5,10 @@ test('a fifth of the runs follow a late run that reached a new situation', () =>
   const chooser = new FocusChooser()
   const chooseMany = () =>
     Array.from({ length: 100 }, (_, seed) => chooser.choose(seed) ?? []).flat()
-  const usual = { workload: 'set', nodes: 3, faults: { kill: 1, pause: 1 } }
+  const usual = { workload: 'set', nodes: 3, faults: ['kill', 'pause'] }
   for (let run = 0; run < 60; run++) chooser.learn(usual, ['kill: vote', 'pause: vote'])
   chooser.learn(usual, ['kill+pause: vote'])
   expect(chooseMany()).toEqual([])
-  chooser.learn({ workload: 'register', nodes: 5, faults: { slow: 2 } }, ['slow: snapshot'])
+  chooser.learn({ workload: 'register', nodes: 5, faults: ['slow'] }, ['slow: snapshot'])
   expect(chooseMany()).toEqual(Array(20).fill({ workload: 'register', nodes: 5, faults: ['slow'] }))
 })

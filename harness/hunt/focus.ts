@@ -2,13 +2,12 @@
  * Guides a hunt in the simulation. The first runs are all random. After them, a run that still reaches a new situation has a
  * rare combination of workload, nodes and faults, so some of the following runs use this combination again.
  */
+import { faultsIn, messageKindOf } from '../judge/situations.ts'
 import { random } from '../random.ts'
-import { faultsIn, messageKindOf } from '../run/situations.ts'
-import type { TrialSummary } from './summary.ts'
-import type { HuntTarget } from './trial.ts'
+import type { Hunt } from './draw.ts'
 
 /** What a run takes from an earlier one. Everything else is drawn from its own seed. */
-export type Focus = Required<Pick<HuntTarget, 'workload' | 'nodes' | 'faults'>>
+export type Focus = Required<Pick<Hunt, 'workload' | 'nodes' | 'faults'>>
 
 /** Nearly all of the first runs reach new situations, which says nothing about them. */
 const FIRST_RUNS = 50
@@ -27,14 +26,10 @@ export class FocusChooser {
     return random(seed).fork('focus').pick(this.promising)
   }
 
-  learn(
-    { workload, nodes, faults }: Pick<TrialSummary, keyof Focus>,
-    situations: readonly string[],
-  ): void {
+  learn(focus: Focus, situations: readonly string[]): void {
     const before = this.seen.size
     for (const situation of situations)
       for (const fault of faultsIn(situation)) this.seen.add(`${fault} ${messageKindOf(situation)}`)
-    if (++this.runs > FIRST_RUNS && this.seen.size > before)
-      this.promising.push({ workload, nodes, faults: Object.keys(faults) })
+    if (++this.runs > FIRST_RUNS && this.seen.size > before) this.promising.push(focus)
   }
 }

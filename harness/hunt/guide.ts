@@ -3,22 +3,17 @@
  * which something new happened: an error, a warning in a log or a change of leader, during a combination of faults that had not
  * shown it.
  */
-import type { History, HistoryEvent } from '../../checkers/history/history.ts'
-import type { Observation } from '../../checkers/shared/fault-events.ts'
-import type { LogLine } from '../../results/report/log-excerpt.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { type RunSpec, runSpec } from '../../results/run-spec.ts'
-import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
+import type { PlannedEpisode } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { Random } from '../plugin/random.ts'
 import { random } from '../random.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.ts'
 import { planRun } from '../run/plan.ts'
-import { Situations } from '../run/situations.ts'
 import { round } from '../schedule/times.ts'
+import { drawRun, type Hunt } from './draw.ts'
 import { withoutConflicts } from './schedules.ts'
-import { drawTrial, type HuntTarget, wordsOf } from './trial.ts'
 
 export class Guide {
   /** Runs in which something new happened. */
@@ -28,7 +23,7 @@ export class Guide {
   private drawn = 0
 
   constructor(
-    private readonly target: HuntTarget,
+    private readonly hunt: Hunt,
     private readonly catalog: Catalog,
   ) {}
 
@@ -37,27 +32,26 @@ export class Guide {
     const isVaried = this.planned++ % 2 === 1 && this.parents.length > 0
     const parent = isVaried ? random(seed).fork('parent').pick(this.parents) : undefined
     return (
-      (parent && varyFaults(parent, seed, this.target, this.catalog)) ??
-      drawTrial(this.chooseWorkload(), seed, this.catalog)
+      (parent && varyFaults(parent, seed, this.hunt, this.catalog)) ??
+      drawRun(this.chooseWorkload(), seed, this.catalog)
     )
   }
 
   /** The machine plays too few runs to leave the workload to chance. Workloads take turns, the default one first. */
-  private chooseWorkload(): HuntTarget {
-    const { target, catalog } = this
-    if (!target.containers?.isMachine || target.workload !== undefined) return target
-    const system = find('system', catalog.systems, target.system)
-    const first = findDefaultWorkload(target.system, system, catalog, target)
-    const turns = [...new Set([first, ...supportedWorkloads(system, catalog, target)])]
-    return { ...target, workload: turns[this.drawn++ % turns.length]! }
+  private chooseWorkload(): Hunt {
+    const { hunt, catalog } = this
+    if (hunt.cluster !== 'vm' || hunt.workload !== undefined) return hunt
+    const system = find('system', catalog.systems, hunt.system)
+    const first = findDefaultWorkload(hunt.system, system, catalog, hunt)
+    const turns = [...new Set([first, ...supportedWorkloads(system, catalog, hunt)])]
+    return { ...hunt, workload: turns[this.drawn++ % turns.length]! }
   }
 
-  /** Remembers a run if it showed new situations, and returns those. */
-  learn(run: RunRecord, situations: readonly string[]): readonly string[] {
+  /** Remembers a run if it showed new situations. */
+  learn(run: RunRecord, situations: readonly string[]): void {
     const fresh = situations.filter((situation) => !this.seen.has(situation))
     for (const situation of fresh) this.seen.add(situation)
     if (fresh.length > 0) this.parents.push(run)
-    return fresh
   }
 }
 
@@ -68,18 +62,20 @@ const MOST_DRAWS = 5
 const varyFaults = (
   parent: RunRecord,
   seed: number,
-  target: HuntTarget,
+  hunt: Hunt,
   catalog: Catalog,
 ): RunRecord | undefined => {
   const { workload, nodes, schedule } = parent
-  const other = drawTrial({ ...target, workload, nodes }, seed, catalog)
+  const other = drawRun({ ...hunt, workload, nodes }, seed, catalog)
   for (let draw = 1; draw <= MOST_DRAWS; draw++) {
     const chance = random(seed).fork(`variant ${draw}`)
     const mixed = mixEpisodes(schedule.episodes, other.schedule.episodes, chance)
     const episodes = withoutConflicts(mixed, catalog.faults)
-    const changes = { seed, schedule: { episodes: [...episodes] } }
-    const run = changeRun(parent, changes, target, catalog)
-    if (run !== undefined) return { ...run, derivedFrom: parent.id }
+    try {
+      return planRun({ ...parent, seed, schedule: { episodes: [...episodes] } }, catalog)
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error
+    }
   }
   return undefined
 }
@@ -108,66 +104,3 @@ const mixEpisodes = (
 }
 
 const isTimed = ({ at, until }: PlannedEpisode): boolean => at !== undefined && until === undefined
-
-/** Plans a changed run; undefined if its schedule is impossible. */
-export const changeRun = (
-  run: RunRecord,
-  changes: Partial<RunSpec> & { readonly schedule?: Schedule },
-  target: HuntTarget,
-  catalog: Catalog,
-): RunRecord | undefined => {
-  const { system, options, schedule } = run
-  const same = { ...runSpec.parse(run), system, options, schedule, ...wordsOf(target) }
-  try {
-    return planRun(
-      { ...same, ...(run.machine && { machine: run.machine }), ...changes, faults: [] },
-      catalog,
-    )
-  } catch (error) {
-    if (error instanceof UsageError) return undefined
-    throw error
-  }
-}
-
-/** What happened under which active faults: answers, kinds of errors, changes of leader, kinds of warnings in the logs. */
-export const listSituations = (history: History, lines: readonly LogLine[]): readonly string[] => {
-  const situations = new Situations()
-  const warnings = lines
-    .filter(({ trouble, at }) => trouble && at !== undefined)
-    .toSorted((a, b) => b.at! - a.at!)
-  let leaders: string | undefined
-  for (const event of history) {
-    while (warnings.length > 0 && warnings.at(-1)!.at! <= event.time)
-      situations.recordMessage(kindOfLine(warnings.pop()!))
-    situations.handleEvent(event)
-    const primaries = readPrimaries(event)
-    if (primaries === undefined) {
-      if (event.process !== 'nemesis' && event.type !== 'invoke')
-        situations.recordMessage(kindOf(event))
-    } else if (primaries !== '') {
-      if (leaders !== undefined && leaders !== primaries) situations.recordMessage('leader change')
-      leaders = primaries
-    }
-  }
-  return situations.list()
-}
-
-const readPrimaries = ({ process, f, value }: HistoryEvent): string | undefined => {
-  if (process !== 'nemesis' || f !== 'observe') return undefined
-  const observation = value as Observation
-  return observation.kind === 'primaries' ? observation.primaries.join() : undefined
-}
-
-/** The first words of a log line, without those that contain digits: times, addresses, ids. */
-const kindOfLine = ({ text }: LogLine): string =>
-  `log, ${(text.match(/\b[a-z]{3,}\b/gi) ?? []).slice(0, 12).join(' ')}`
-
-/** An outcome with the kind of its error: addresses, numbers and details do not count. */
-const kindOf = ({ type, error }: HistoryEvent): string =>
-  error === undefined
-    ? type
-    : `${type}, ${error
-        .replaceAll(/\S*\d\S*/g, '#')
-        .split(/[:;(\n]/)[0]!
-        .trim()
-        .slice(0, 60)}`

@@ -1,27 +1,27 @@
 import { describe, expect, test } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
-import { UsageError } from '../errors.ts'
+import { withCalls } from '../minimize/reductions.ts'
+import { simulationStrategy } from '../minimize/simulation-passes.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { System } from '../plugin/system.ts'
-import { withCalls } from './reductions.ts'
-import { shrink } from './shrink.ts'
-import { summarizeTrial } from './summary.ts'
-import { drawTrial, type HuntTarget, playTrial } from './trial.ts'
-import { judgeReplay, violationOf } from './violation.ts'
+import { minimizeWith } from '../testing/minimizer.ts'
+import { playRun } from '../testing/trials.ts'
+import { drawRun, type Hunt } from './draw.ts'
 
 const catalog = await loadCatalog()
-const raft: HuntTarget = {
+const raft: Hunt = {
   system: 'raft',
+  cluster: 'sim',
   options: {},
   workload: 'register',
   faults: ['partition', 'kill', 'pause', 'lose-unsynced'],
   nodes: 3,
   timeLimitS: 4,
 }
-const stale: HuntTarget = { ...raft, options: { bug: 'RA3' } }
+const stale: Hunt = { ...raft, options: { bug: 'RA3' } }
 
-const textOf = async (target: HuntTarget, seed: number): Promise<string> => {
-  const { simulated, verdicts } = await playTrial(drawTrial(target, seed, catalog), catalog)
+const textOf = async (target: Hunt, seed: number): Promise<string> => {
+  const { simulated, verdicts } = await playRun(drawRun(target, seed, catalog), catalog)
   return JSON.stringify([[...simulated.history], simulated.executed.executed, verdicts])
 }
 
@@ -29,15 +29,15 @@ const textOf = async (target: HuntTarget, seed: number): Promise<string> => {
 const MOST_PLAYED = 400
 
 /** The first seed that breaks a promise. */
-const firstViolation = async (target: HuntTarget, most: number) => {
+const firstViolation = async (target: Hunt, most: number) => {
   for (let seed = 1; seed <= most; seed++) {
-    const trial = await playTrial(drawTrial(target, seed, catalog), catalog)
+    const trial = await playRun(drawRun(target, seed, catalog), catalog)
     if (trial.outcome === 'violation') return trial
   }
   throw new Error(`no violation in ${most} seeds`)
 }
 
-describe('a trial', () => {
+describe('a run of a hunt', () => {
   test('is identical for the same seed and different for another', async () => {
     const first = await textOf(raft, 1)
     expect(await textOf(raft, 1)).toBe(first)
@@ -46,10 +46,10 @@ describe('a trial', () => {
 
   test('of the correct build is valid during faults', async () => {
     for (let seed = 1; seed <= 5; seed++) {
-      const trial = await playTrial(drawTrial(raft, seed, catalog), catalog)
-      expect(trial.simulated.problems).toEqual([])
+      const trial = await playRun(drawRun(raft, seed, catalog), catalog)
+      expect(trial.verdict.reasons).toEqual([])
       expect(trial.outcome).toBe('valid')
-      const { faults, operations } = summarizeTrial(trial)
+      const { faults, operations } = trial.activity
       expect(Object.keys(faults).length).toBeGreaterThan(0)
       expect(operations).toBeGreaterThan(50)
     }
@@ -61,8 +61,8 @@ describe('a trial', () => {
     }
     const stuck = { ...catalog.systems.get('raft')!, ready }
     const systems = new Map([...catalog.systems, ['stuck', stuck]])
-    const run = drawTrial({ ...raft, system: 'stuck' }, 1, { ...catalog, systems })
-    const { outcome, proof } = await playTrial(run, { ...catalog, systems })
+    const run = drawRun({ ...raft, system: 'stuck' }, 1, { ...catalog, systems })
+    const { outcome, proof } = await playRun(run, { ...catalog, systems })
     expect(outcome).toBe('violation')
     expect(proof).toMatchObject({ checker: 'progress', anomaly: { type: 'no-progress' } })
     expect(proof!.anomaly.summary).toContain('nobody leads')
@@ -83,46 +83,33 @@ describe('a trial', () => {
       }
     }
     const systems = new Map([...catalog.systems, ['stormy', { ...correct, program }]])
-    const run = drawTrial({ ...raft, system: 'stormy' }, 1, { ...catalog, systems })
-    const { outcome, proof } = await playTrial(run, { ...catalog, systems })
+    const run = drawRun({ ...raft, system: 'stormy' }, 1, { ...catalog, systems })
+    const { outcome, proof } = await playRun(run, { ...catalog, systems })
     expect(outcome).toBe('violation')
     expect(proof).toMatchObject({ checker: 'progress', anomaly: { type: 'message-storm' } })
-  })
-
-  test('of a system that cannot be simulated is refused', () => {
-    expect(() => drawTrial({ ...raft, system: 'etcd' }, 1, catalog)).toThrow(UsageError)
   })
 })
 
 describe('shrinking', () => {
   test('leaves few operations and faults that still reproduce the violation', async () => {
-    const found = violationOf(await firstViolation(stale, 40))!
-    let played = 0
-    const smallest = await shrink(found, {
+    const found = (await firstViolation(stale, 40)).findViolation()!
+    const { smallest } = await minimizeWith(simulationStrategy, found, {
       catalog,
-      findViolation: async (runs, anomaly, isOver) => {
-        for (const run of runs) {
-          if (isOver()) break
-          played++
-          const violation = violationOf(await playTrial(run, catalog), anomaly)
-          if (violation !== undefined) return violation
-        }
-        return undefined
-      },
-      now: () => played,
-      until: MOST_PLAYED,
+      mostRuns: MOST_PLAYED,
+      show: async (run) => (await playRun(run)).findViolation(found.anomaly.type),
     })
     const { schedule } = smallest.run
     expect(schedule.episodes.length).toBeLessThanOrEqual(2)
     expect(schedule.calls!.length).toBeLessThanOrEqual(10)
-    const again = await playTrial(smallest.run, catalog)
-    expect(again.proof?.anomaly).toEqual(smallest.proof.anomaly)
+    const again = await playRun(smallest.run, catalog)
+    expect(again.verdict.anomalies).toContainEqual(smallest.anomaly)
   })
 })
 
 test('a minimized run cannot make a correct lock look broken by acquiring it twice', async () => {
-  const target = {
+  const target: Hunt = {
     system: 'zookeeper-like',
+    cluster: 'sim',
     options: {},
     workload: 'lock',
     faults: [],
@@ -130,13 +117,35 @@ test('a minimized run cannot make a correct lock look broken by acquiring it twi
   }
   const acquire = { f: 'acquire', key: 0, value: { ttlMs: 2000 } }
   const calls = [1, 1, 0].map((thread, nth) => ({ ...acquire, thread, at: nth / 10 }))
-  const { proof } = await playTrial(withCalls(drawTrial(target, 1, catalog), calls), catalog)
+  const { proof } = await playRun(withCalls(drawRun(target, 1, catalog), calls), catalog)
   expect(proof).toBeUndefined()
 })
 
-test('a repetition in which nothing is answered says nothing about a finding', async () => {
-  const trial = await playTrial(drawTrial(raft, 1, catalog), catalog)
-  const silent = { linearizable: { valid: 'unknown', reason: 'vacuous' } } as const
-  expect(judgeReplay(trial, 'stale-read', 'linearizable')).toBe('valid')
-  expect(judgeReplay({ ...trial, verdicts: silent }, 'stale-read', 'linearizable')).toBe('invalid')
+describe('a parameter that the user gives', () => {
+  const drawMany = (given: Partial<Hunt>) =>
+    Array.from({ length: 20 }, (_, seed) => drawRun({ ...raft, ...given }, seed, catalog))
+
+  test.each<Partial<Hunt>>([
+    { concurrency: 2 },
+    { rate: 7 },
+    { placement: 'pairs' },
+    { operationTimeoutMs: 500 },
+    { lenientFaults: true },
+    { expectAvailability: 0.5 },
+    { timeLimitS: 9, quietTimeS: 3 },
+  ])('holds in every run of a hunt: %j', (given) => {
+    for (const run of drawMany(given)) expect(run).toMatchObject(given)
+  })
+
+  test('chooses the schedule, if it is a template', () => {
+    const { faults: _, ...open } = raft
+    const hunt = { ...open, template: 'kill-all-quickly', timeLimitS: 30 }
+    for (let seed = 1; seed <= 5; seed++)
+      expect(drawRun(hunt, seed, catalog).faults).toEqual(['kill'])
+  })
+
+  test('keeps faults out of the quiet time', () => {
+    for (const { schedule } of drawMany({ timeLimitS: 9, quietTimeS: 6 }))
+      for (const { at = 0 } of schedule.episodes) expect(at).toBeLessThanOrEqual(3)
+  })
 })

@@ -1,71 +1,46 @@
-/**
- * A hunt runs many trials, several at a time, each with its own seed, until it finds a violation or reaches the end of the
- * seeds or the time limit. If several trials have found one by then, the lowest seed counts.
- */
-import { monotonicMs } from '../clock.ts'
-import { WithdrawnRun } from '../errors.ts'
-import { keepBusy } from '../promises.ts'
-import type { Hunter } from './hunter.ts'
-import type { TrialSummary } from './summary.ts'
-import type { Violation } from './violation.ts'
+/** A hunt is a search that remembers every run, and by default stops at the first violation. */
+import type { Reason } from '../../results/outcome.ts'
+import type { Summary } from '../judge/conclusions.ts'
+import { findViolation, type Violation } from '../minimize/violation.ts'
+import { Coverage } from './coverage.ts'
+import { type Chooser, Search, type SearchOptions } from './search.ts'
 
-export interface HuntOptions {
-  readonly hunter: Pick<Hunter, 'width' | 'playSeed'>
-  readonly seeds: { readonly from: number; readonly to: number }
-  /** Time limit, ms. */
-  readonly budgetMs: number
+export interface HuntOptions extends SearchOptions {
+  readonly chooser: Chooser
   /** Whether to stop at the first violation, or to count all of them. */
   readonly until: 'violation' | 'end'
-  readonly progress: (hunted: HuntResult) => void
-  readonly signal: AbortSignal
+  readonly expect?: string | undefined
+  /** Called after each run. */
+  readonly onProgress?: (coverage: Coverage) => void
 }
 
 export interface HuntResult {
-  readonly trials: readonly TrialSummary[]
-  /** Wall-clock time, ms. */
-  readonly tookMs: number
-  /** Combinations of active faults and message types, each once. */
-  readonly situations: ReadonlySet<string>
-  /** Number of runs after which the last new situation appeared. */
-  readonly lastNew: number
-  /** The violation of the lowest seed that has one. */
+  readonly coverage: Coverage
+  readonly summary: Summary
+  /** If several runs have one, that of the lowest seed. */
   readonly violation: Violation | undefined
 }
 
-/** @throws Error on a bug */
-export const hunt = async (options: HuntOptions): Promise<HuntResult> => {
-  const { seeds, budgetMs, hunter, until, signal, progress } = options
-  const begun = monotonicMs()
-  const trials: TrialSummary[] = []
-  const situations = new Set<string>()
-  let lastNew = 0
-  let next = seeds.from
-  let isOver = false
-  let first: Violation | undefined
-  const hunted = (): HuntResult => ({
-    trials: trials.toSorted((a, b) => a.seed - b.seed),
-    tookMs: monotonicMs() - begun,
-    situations,
-    lastNew,
-    violation: first,
+/** @throws UsageError if a run cannot be planned */
+export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
+  const { chooser, until, maxRuns, expect, onProgress } = options
+  const search = new Search(options)
+  const coverage = new Coverage()
+  let violation: Violation | undefined
+  await search.run({
+    next: () => chooser.next(),
+    learn: (run, result) => {
+      coverage.add(run, result, search.tookMs)
+      const found = findViolation(result)
+      if (found && found.run.seed < (violation?.run.seed ?? Infinity)) violation = found
+      if (result.verdict.outcome === 'violation' && until === 'violation') search.stop()
+      onProgress?.(coverage)
+      return chooser.learn(run, result)
+    },
   })
-  const play = async (seed: number): Promise<void> => {
-    const { summary, newSituations, violation } = await hunter.playSeed(seed)
-    trials.push(summary)
-    if (violation !== undefined && (first?.run.seed ?? Infinity) > violation.run.seed)
-      first = violation
-    if (newSituations.some((situation) => !situations.has(situation))) lastNew = trials.length
-    for (const situation of newSituations) situations.add(situation)
-    if (summary.outcome === 'violation' && until === 'violation') isOver = true
-    progress({ trials, tookMs: monotonicMs() - begun, situations, lastNew, violation: first })
-  }
-  await keepBusy(hunter.width, () => {
-    if (isOver || next > seeds.to || monotonicMs() - begun >= budgetMs || signal.aborted)
-      return undefined
-    return play(next++).catch((error: unknown) => {
-      // An interrupt ends the threads in the middle of their trials.
-      if (!signal.aborted && !(error instanceof WithdrawnRun)) throw error
-    })
-  })
-  return hunted()
+  const { runs } = search.tally
+  const message = `ran ${runs} of ${maxRuns} runs before the time limit (--budget)`
+  const isCutShort = runs < maxRuns && Number.isFinite(maxRuns) && search.leftMs <= 0
+  const unfinished: Reason[] = isCutShort ? [{ code: 'not-run', message }] : []
+  return { coverage, violation, summary: search.conclude(unfinished, expect) }
 }

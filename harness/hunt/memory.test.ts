@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
-import { drawTrial, playTrial } from './trial.ts'
+import { playSeed, targetsOf } from '../testing/trials.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
@@ -20,7 +20,7 @@ test('the heap does not grow with the number of runs', async () => {
   const heapAfter = async (from: number, to: number): Promise<number> => {
     for (let seed = from; seed <= to; seed++) {
       const system = systems[seed % systems.length]!
-      await playTrial(drawTrial({ system, options: {}, timeLimitS: 1 }, seed, catalog), catalog)
+      await playSeed(targetsOf(system, 1)({}), seed)
     }
     collect()
     return process.memoryUsage().heapUsed

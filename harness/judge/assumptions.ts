@@ -5,10 +5,10 @@
 import { type Limits, type Verdict, worst } from '../../checkers/checker.ts'
 import { FAIL, type History } from '../../checkers/history/history.ts'
 import type { VerdictRecord } from '../../results/run.ts'
+import { recordUnjudged } from '../../results/unjudged.ts'
 import { weakerModels } from './infer-model.ts'
 import { inferInitialValue } from './initial-value.ts'
 import type { CheckerChoice, JudgeInput } from './input.ts'
-import { recordUnjudged } from './record.ts'
 import { OptionError, selectCheckers } from './select.ts'
 
 /**
@@ -34,10 +34,13 @@ export const noteAssumptions = async (
   }
   const other = asked?.model === undefined ? weakerModels[choice.model] : undefined
   if (other !== undefined && (await judgedBy(other)) !== false) {
-    const reason =
+    const message =
       `the operations fit two models: --model ${choice.model} finds a violation ` +
       `(${verdict.anomalies[0]?.summary}), ${describeChoice(other)} finds none`
-    return { ...recordUnjudged(verdict.input, 'unknown', reason), notes: verdict.notes }
+    return {
+      ...recordUnjudged(verdict.input, { code: 'ambiguous-model', message }),
+      notes: verdict.notes,
+    }
   }
   const doubts = [
     await doubtOnFailures(choice, history, judgedBy),

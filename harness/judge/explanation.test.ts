@@ -14,7 +14,7 @@ const operation = (process: number, f: string, value: unknown, seen = value): Ev
 
 const explain = (check: Checker, events: readonly EventInput[], limits = unlimited) => {
   const history = History.from(events)
-  const verdict = makeVerdictRecord('x', { checker: check(history, unlimited) }, [])
+  const verdict = makeVerdictRecord('x', { checker: check(history, unlimited) })
   return explainViolation(verdict, { checker: check }, history, limits)
 }
 
@@ -35,10 +35,7 @@ describe('a violation', () => {
   })
 
   test('by a checker without a model is left as it is', async () => {
-    const verdict = await explain(set, [
-      ...operation(0, 'add', 1),
-      ...operation(0, 'read', null, []),
-    ])
+    const verdict = await explain(set, [...operation(0, 'add', 1), ...operation(0, 'read', null)])
     expect(verdict.valid).toBe(false)
     expect(verdict).not.toHaveProperty('witness')
     expect(verdict).not.toHaveProperty('placement')

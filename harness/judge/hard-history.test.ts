@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { commandIn } from '../testing/command.ts'
-import type { Budget } from './limits.ts'
+import type { CheckLimits } from './limits.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 // Compiled, as workers are.
@@ -74,8 +74,8 @@ const right = file('right.jsonl', 700, 14, 'ab')
 const wrong = file('wrong.jsonl', 250, 12, 'ab', true, 14)
 const hopeless = file('hopeless.jsonl', 1000, 12, 'abc')
 
-const judged = async (budget: Partial<Budget>) => {
-  const pool = new JudgePool({ budgetMs: 120_000, memoryBytes: 2 ** 30, ...budget }, 'verdict', 1)
+const judged = async (budget: Partial<CheckLimits>) => {
+  const pool = new JudgePool({ timeoutMs: 120_000, memoryBytes: 2 ** 30, ...budget }, 'verdict', 1)
   try {
     return (await pool.judge({ path: hopeless, choice: { model: 'kv' } })).verdict
   } finally {
@@ -85,7 +85,7 @@ const judged = async (budget: Partial<Budget>) => {
 
 describe('a search that exceeds its limits', { timeout: 300_000 }, () => {
   test('ends at the budget', async () => {
-    expect(await judged({ budgetMs: 2000 })).toMatchObject({
+    expect(await judged({ timeoutMs: 2000 })).toMatchObject({
       outcome: 'unknown',
       reason: expect.stringMatching(/^out of time: the budget is 2 s: \d of 6 keys undecided/),
     })

@@ -3,6 +3,7 @@ import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { History } from '../../checkers/history/history.ts'
 import { type ReadOptions, readHistory, readStandardInput } from '../../results/formats/read.ts'
+import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
 import { messageOf, UsageError } from '../errors.ts'
@@ -14,8 +15,10 @@ export interface JudgeInput extends ReadOptions {
   readonly choice?: CheckerChoice
   /** Adds a linearization to the verdict, or the longest partial one. */
   readonly show?: 'witness'
-  /** Infrastructure problems of a run that has just ended; absent: read from its folder. */
-  readonly problems?: readonly string[]
+  /** What went wrong around a run that has just ended; absent: read from its stored verdict. */
+  readonly reasons?: readonly Reason[]
+  /** Whether to measure the run's `Activity` too. */
+  readonly withActivity?: boolean
   /** The verdict, if only its report is needed. */
   readonly verdict?: VerdictRecord
 }
@@ -56,13 +59,13 @@ export const findRun = async (
   return undefined
 }
 
-/** Infrastructure problems of a stored run. They remain when it is checked again. */
-export const findProblems = async (input: JudgeInput): Promise<readonly string[]> => {
-  if (input.problems !== undefined) return input.problems
-  const found = input.choice === undefined ? await findRun(input.path) : undefined
-  if (found === undefined) return []
+/** The verdict that a stored run already has; undefined for a run that has just ended, and for any other input. */
+export const findStoredVerdict = async (input: JudgeInput): Promise<VerdictRecord | undefined> => {
+  const isStored = input.reasons === undefined && input.choice === undefined
+  const found = isStored ? await findRun(input.path) : undefined
+  if (found === undefined) return undefined
   const { readStored } = await import('../../results/archive/stored.ts')
-  return readStored(found.folder).verdict?.problems ?? []
+  return readStored(found.folder).verdict
 }
 
 /** Reads the history of an input. @throws UsageError, FormatError if it is not valid */

@@ -2,16 +2,20 @@
 
 import { History } from '../../checkers/history/history.ts'
 import type { JudgeInput, ReportMode } from './input.ts'
-import type { Budget } from './limits.ts'
-import { type Judged, JudgePool } from './pool.ts'
+import type { CheckLimits } from './limits.ts'
+import { JudgePool } from './pool.ts'
+import type { ReportText } from './report.ts'
+import type { Judged } from './worker.ts'
+
+export type Reported = Judged & { readonly report: ReportText }
 
 /** Never throws because of the input. @throws on a bug in a checker */
 export const judgeRun = async (
   input: JudgeInput,
-  budget: Budget,
+  limits: CheckLimits,
   reportMode: ReportMode,
-): Promise<Required<Judged>> => {
-  const pool = new JudgePool(budget, reportMode, 1)
+): Promise<Reported> => {
+  const pool = new JudgePool(limits, reportMode, 1)
   try {
     return await withReport(await pool.judge(input))
   } finally {
@@ -20,8 +24,8 @@ export const judgeRun = async (
 }
 
 /** Adds the report for an input whose worker was terminated, and with it the loaded history. */
-export const withReport = async ({ verdict, reportText }: Judged): Promise<Required<Judged>> => {
-  if (reportText !== undefined) return { verdict, reportText }
-  const { reportForeignHistory: report } = await import('./report.ts')
-  return { verdict, reportText: report(verdict, History.from([])) }
+export const withReport = async (judged: Judged): Promise<Reported> => {
+  if (judged.report !== undefined) return { ...judged, report: judged.report }
+  const { reportForeignHistory } = await import('./report.ts')
+  return { ...judged, report: reportForeignHistory(judged.verdict, History.from([])) }
 }

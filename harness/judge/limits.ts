@@ -1,25 +1,45 @@
 /** Limits of a check: time from now on, and memory for all its threads together. */
 import type { Limits } from '../../checkers/checker.ts'
+import type { Reason } from '../../results/outcome.ts'
 import { monotonicMs } from '../clock.ts'
 
-export interface Budget {
-  readonly budgetMs: number
+export interface CheckLimits {
+  readonly timeoutMs: number
   readonly memoryBytes: number
 }
 
-export const outOfTime = ({ budgetMs }: Budget): string =>
-  `out of time: the budget is ${budgetMs / 1000} s`
+export const DEFAULT_CHECK_LIMITS: CheckLimits = { timeoutMs: 60_000, memoryBytes: 2 ** 31 }
 
-export const outOfMemory = ({ memoryBytes }: Pick<Budget, 'memoryBytes'>): string =>
-  `out of memory: the limit is ${memoryBytes / 2 ** 20} MiB`
+export const outOfTime = ({ timeoutMs }: CheckLimits): Reason => ({
+  code: 'out-of-time',
+  message: `out of time: the limit is ${timeoutMs / 1000} s`,
+})
+
+export const outOfMemory = ({ memoryBytes }: CheckLimits): Reason => ({
+  code: 'out-of-memory',
+  message: `out of memory: the limit is ${memoryBytes / 2 ** 20} MiB`,
+})
+
+export interface RunningLimits extends Limits {
+  /** The limit that has stopped a checker since the last call, if any. */
+  takeExceeded(): Reason | undefined
+}
 
 /** Starts the time limit now. */
-export const startLimits = (budget: Budget): Limits => {
-  const deadline = monotonicMs() + budget.budgetMs
+export const startLimits = (limits: CheckLimits): RunningLimits => {
+  const deadline = monotonicMs() + limits.timeoutMs
+  let last: Reason | undefined
   return {
     exceeded: (bytes) => {
-      if (monotonicMs() > deadline) return outOfTime(budget)
-      return bytes > budget.memoryBytes ? outOfMemory(budget) : undefined
+      const isLate = monotonicMs() > deadline
+      if (!isLate && bytes <= limits.memoryBytes) return undefined
+      last = isLate ? outOfTime(limits) : outOfMemory(limits)
+      return last.message
+    },
+    takeExceeded: () => {
+      const reason = last
+      last = undefined
+      return reason
     },
   }
 }

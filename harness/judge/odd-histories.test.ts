@@ -61,7 +61,7 @@ const judge = (
   unlessRefused(() => inferModel('h', history))
   for (const write of Object.values(writers)) unlessRefused(() => [...write(history)])
   const verdicts = chosen.map(([name, check]) => [name, check(history, fewSteps())] as const)
-  reportForeignHistory(makeVerdictRecord('h', Object.fromEntries(verdicts), []), history)
+  reportForeignHistory(makeVerdictRecord('h', Object.fromEntries(verdicts)), history)
   return true
 }
 

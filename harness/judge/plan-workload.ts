@@ -12,7 +12,7 @@ import { forScript } from '../../checkers/run/script.ts'
 import { withinTolerance } from '../../checkers/run/tolerance.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { parseLatencyGoals } from '../../results/run-spec.ts'
+import { parseLatencyGoals } from '../../results/run-parameters.ts'
 import { UsageError } from '../errors.ts'
 import { readOwnOptions } from '../options.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
@@ -56,7 +56,6 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     run.progress &&
     progressWithin({ ...run.progress, isEachPartJudged: workload.client !== 'lock' })
   const {
-    isProgram,
     expectLatency,
     expectMessagesPerOp: messagesPerOp,
     expectAvailability: availability,
@@ -66,9 +65,10 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     messagesPerOp,
     availability,
   }
-  const isMeasured = (isProgram ?? expectLatency ?? messagesPerOp ?? availability) !== undefined
+  const isProgram = run.cluster === 'programs'
+  const isMeasured = isProgram || (expectLatency ?? messagesPerOp ?? availability) !== undefined
   const performance = isMeasured
-    ? performanceWithin(goals, isProgram && plan.checkers.set)
+    ? performanceWithin(goals, isProgram ? plan.checkers.set : undefined)
     : undefined
   const checkers = { ...plan.checkers, ...defined({ progress, performance }) }
   return { ...plan, checkers: withRunCheckers(run, workload, checkers) }

@@ -2,19 +2,13 @@
 
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
 import type { VerdictRecord } from '../../results/run.ts'
+import { recordUnjudged } from '../../results/unjudged.ts'
 import { UsageError } from '../errors.ts'
 import { workerPool } from '../worker-pool.ts'
 import type { JudgeInput, ReportMode } from './input.ts'
-import { type Budget, outOfMemory, outOfTime } from './limits.ts'
-import { recordUnjudged } from './record.ts'
-import type { ReportText } from './report.ts'
-import type { JudgeAnswer, JudgeStep, JudgeTask } from './worker.ts'
-
-export interface Judged {
-  readonly verdict: VerdictRecord
-  /** Absent if no report was requested, or if the limits did not suffice for it. */
-  readonly reportText?: ReportText
-}
+import { type CheckLimits, outOfMemory, outOfTime } from './limits.ts'
+import { withReasons } from './record.ts'
+import type { JudgeAnswer, Judged, JudgeStep, JudgeTask } from './worker.ts'
 
 /** A checker that exceeds its time limit by this factor is terminated. */
 const GRACE = 1.1
@@ -27,11 +21,11 @@ export class JudgePool {
 
   /** @param threads number of inputs to check in parallel */
   constructor(
-    private readonly budget: Budget,
+    private readonly limits: CheckLimits,
     private readonly reportMode: ReportMode,
     threads: number,
   ) {
-    const { memoryBytes } = budget
+    const { memoryBytes } = limits
     this.pool = workerPool(new URL('./worker.js', import.meta.url), { threads, memoryBytes })
   }
 
@@ -39,8 +33,9 @@ export class JudgePool {
    * Checks an input. Never throws because of its content. @throws UsageError for invalid options; an Error on a bug in
    * a checker
    */
-  async judge(input: JudgeInput): Promise<Judged> {
-    const { budget, reportMode } = this
+  async judge(input: JudgeInput, timeoutMs = this.limits.timeoutMs): Promise<Judged> {
+    const { reportMode } = this
+    const limits = { ...this.limits, timeoutMs }
     const { port1: steps, port2: port } = new MessageChannel()
     const expired = new AbortController()
     let verdict: VerdictRecord | undefined
@@ -48,25 +43,26 @@ export class JudgePool {
     const hear = (step: JudgeStep): void => {
       if (step.kind === 'verdict') verdict = step.verdict
       clearTimeout(timer)
-      const ms = step.kind === 'loaded' ? budget.budgetMs * GRACE : AROUND_MS
+      const ms = step.kind === 'loaded' ? limits.timeoutMs * GRACE : AROUND_MS
       timer = setTimeout(() => expired.abort(), ms)
     }
     steps.on('message', hear)
     try {
-      const task = { input, ...budget, reportMode, steps: port }
+      const task = { input, limits, reportMode, steps: port }
       const answer = await this.pool.run(task, { transferList: [port], signal: expired.signal })
-      if (answer.kind === 'usage') throw new UsageError(answer.message)
-      return answer.kind === 'judged'
-        ? answer
-        : { verdict: recordUnjudged(input.path, 'malformed', answer.message) }
+      if ('wrongOption' in answer) throw new UsageError(answer.wrongOption)
+      return answer
     } catch (error) {
       const isOutOfMemory = (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY'
       if (!isOutOfMemory && !expired.signal.aborted) throw error
       // The verdict may have arrived just before the report exceeded the limits.
       for (let last = receiveMessageOnPort(steps); last; last = receiveMessageOnPort(steps))
         hear(last.message)
-      const reason = isOutOfMemory ? outOfMemory(budget) : outOfTime(budget)
-      return { verdict: verdict ?? recordUnjudged(input.path, 'unknown', reason) }
+      const reason = isOutOfMemory ? outOfMemory(limits) : outOfTime(limits)
+      verdict ??= input.verdict
+      return {
+        verdict: verdict ?? withReasons(recordUnjudged(input.path, reason), input.reasons ?? []),
+      }
     } finally {
       clearTimeout(timer)
       steps.close()

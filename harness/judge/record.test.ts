@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { makeVerdictRecord, withProblems } from './record.ts'
+import type { Checker } from '../../checkers/checker.ts'
+import { History } from '../../checkers/history/history.ts'
+import type { ReasonCode } from '../../results/outcome.ts'
+import { startLimits } from './limits.ts'
+import { judgeHistory, makeVerdictRecord, withReasons } from './record.ts'
 
 const anomaly = { type: 'stale-read', summary: 'stale', ops: [1, 2] }
 const verdicts = {
@@ -8,13 +12,30 @@ const verdicts = {
   violation: { valid: false, anomalies: [anomaly] },
 } as const
 
-test('a violation outranks a problem, and a problem everything else', () => {
-  const outcomes = (problems: readonly string[]) =>
+test('a violation outranks an interrupt, which outranks an error, which outranks everything else', () => {
+  const outcomes = (...codes: readonly ReasonCode[]) =>
     Object.values(verdicts).map((linearizable) => {
-      const record = withProblems(makeVerdictRecord('a run', { linearizable }, []), problems)
-      expect(record.problems).toEqual(problems)
-      return record.outcome
+      const reasons = codes.map((code) => ({ code, message: '' }))
+      return withReasons(makeVerdictRecord('a run', { linearizable }), reasons).outcome
     })
-  expect(outcomes([])).toEqual(['valid', 'unknown', 'violation'])
-  expect(outcomes(['a probe passed'])).toEqual(['environment', 'environment', 'violation'])
+  expect(outcomes()).toEqual(['valid', 'unknown', 'violation'])
+  expect(outcomes('fault-failed')).toEqual(['error', 'error', 'violation'])
+  expect(outcomes('fault-failed', 'interrupted')).toEqual([
+    'interrupted',
+    'interrupted',
+    'violation',
+  ])
+})
+
+test('a checker that a limit has stopped gets the code of that limit, whatever it says', () => {
+  const checkers: Record<string, Checker> = {
+    hungry: (_, limits) =>
+      limits.exceeded(2000) ? { valid: 'unknown', reason: 'anything' } : { valid: true },
+    puzzled: () => ({ valid: 'unknown', reason: 'out of memory' }),
+  }
+  const limits = startLimits({ timeoutMs: 60_000, memoryBytes: 1000 })
+  expect(judgeHistory('a run', History.from([]), checkers, limits).reasons).toMatchObject([
+    { checker: 'hungry', code: 'out-of-memory' },
+    { checker: 'puzzled', code: 'undecided' },
+  ])
 })

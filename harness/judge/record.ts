@@ -1,78 +1,69 @@
-/** Creates verdict records from the results of checkers. */
-import { type Verdict, worst } from '../../checkers/checker.ts'
+/** Runs checkers on a history and records their verdict. Stored runs, runs in memory and foreign files all come here. */
+import { type Checker, type Verdict, worst } from '../../checkers/checker.ts'
 import type { History } from '../../checkers/history/history.ts'
 import { explainNoSuccess } from '../../checkers/stats.ts'
+import { defined } from '../../results/defined.ts'
+import { conclude, type Reason } from '../../results/outcome.ts'
 import type { FoundAnomaly, VerdictRecord } from '../../results/run.ts'
+import type { RunningLimits } from './limits.ts'
 
-/** The record of a checked input. */
+/** @param input the folder or file of the history, for the record */
+export const judgeHistory = (
+  input: string,
+  history: History,
+  checkers: Readonly<Record<string, Checker>>,
+  limits: RunningLimits,
+): VerdictRecord => {
+  const stoppedBy: Record<string, Reason | undefined> = {}
+  const verdicts = Object.entries(checkers).map(([name, check]) => {
+    limits.takeExceeded()
+    const verdict = check(history, limits)
+    stoppedBy[name] = limits.takeExceeded()
+    return [name, verdict] as const
+  })
+  const record = makeVerdictRecord(input, Object.fromEntries(verdicts), stoppedBy)
+  const judged = { ...record, events: history.length }
+  // If no operation succeeded, the checkers had nothing to reject.
+  const why = record.valid === true ? explainNoSuccess(history) : undefined
+  if (why === undefined) return judged
+  return withReasons({ ...judged, valid: 'unknown' }, [{ code: 'vacuous', message: why }])
+}
+
+/** Combines the verdicts of checkers. @param stoppedBy the limit that stopped a checker, by its name */
 export const makeVerdictRecord = (
   input: string,
   checkers: Readonly<Record<string, Verdict>>,
-  notes: readonly string[],
+  stoppedBy: Readonly<Record<string, Reason | undefined>> = {},
 ): VerdictRecord => {
   const entries = Object.entries(checkers)
-  const valid = worst(entries.map(([, verdict]) => verdict.valid))
   const anomalies = entries.flatMap(([checker, verdict]): FoundAnomaly[] =>
     verdict.valid === false ? verdict.anomalies.map((anomaly) => ({ ...anomaly, checker })) : [],
   )
-  const reasons = entries.flatMap(([, verdict]) =>
-    verdict.valid === 'unknown' ? [verdict.reason] : [],
-  )
+  const reasons = entries.flatMap(([checker, verdict]): Reason[] => {
+    if (verdict.valid !== 'unknown') return []
+    const code = stoppedBy[checker]?.code ?? verdict.code ?? 'undecided'
+    return [{ code, message: verdict.reason, checker }]
+  })
   return {
-    ...emptyRecord(input),
-    valid,
-    ...(reasons.length === 0 ? {} : { reason: reasons.join('; ') }),
+    version: 1,
+    input,
+    ...conclude(reasons, anomalies.length > 0),
+    valid: worst(entries.map(([, { valid }]) => valid)),
     anomalies,
     checkers: Object.fromEntries(
-      entries.map(([name, verdict]) => [
-        name,
-        {
-          valid: verdict.valid,
-          ...(verdict.valid === 'unknown' ? { reason: verdict.reason } : {}),
-          ...(verdict.stats === undefined ? {} : { stats: verdict.stats }),
-        },
-      ]),
+      entries.map(([name, { valid, stats }]) => [name, { valid, ...defined({ stats }) }]),
     ),
-    outcome: valid === true ? 'valid' : valid === false ? 'violation' : 'unknown',
-    notes: [...entries.flatMap(([, verdict]) => verdict.notes ?? []), ...notes],
+    notes: entries.flatMap(([, verdict]) => verdict.notes ?? []),
   }
 }
 
-/** Changes valid to unknown if no operation succeeded, because then nothing was checked. Violations stand. */
-export const withVacuity = (verdict: VerdictRecord, history: History): VerdictRecord => {
-  const reason = verdict.valid === true ? explainNoSuccess(history) : undefined
-  if (reason === undefined) return verdict
-  return { ...verdict, valid: 'unknown', outcome: 'unknown', reason: `vacuous: ${reason}` }
-}
-
-/** Adds infrastructure problems to a verdict. A violation outranks a problem; a problem outranks all else. */
-export const withProblems = (
-  verdict: VerdictRecord,
-  problems: readonly string[],
-): VerdictRecord => ({
+/** Adds what happened around the check, such as an infrastructure failure. A violation stays one. */
+export const withReasons = (verdict: VerdictRecord, reasons: readonly Reason[]): VerdictRecord => ({
   ...verdict,
-  outcome: verdict.valid !== false && problems.length > 0 ? 'environment' : verdict.outcome,
-  problems,
+  ...conclude([...reasons, ...verdict.reasons], verdict.valid === false),
 })
 
-/** The record of an input that could not be checked. */
-export const recordUnjudged = (
-  input: string,
-  outcome: 'malformed' | 'unknown',
-  reason: string,
-): VerdictRecord => ({
-  ...emptyRecord(input),
-  reason,
-  outcome,
-  problems: outcome === 'malformed' ? [reason] : [],
-})
-
-const emptyRecord = (input: string): Omit<VerdictRecord, 'outcome'> => ({
-  version: 1,
-  input,
-  valid: 'unknown',
-  anomalies: [],
-  checkers: {},
-  problems: [],
-  notes: [],
+export const withNotes = (verdict: VerdictRecord, notes: readonly string[]): VerdictRecord => ({
+  ...verdict,
+  notes: [...verdict.notes, ...notes],
 })

@@ -3,40 +3,65 @@
 import { join } from 'node:path'
 import type { History } from '../../checkers/history/history.ts'
 import { defined } from '../../results/defined.ts'
+import { isSavedFinding } from '../../results/finding.ts'
 import { consoleReport, formatReplayCommand } from '../../results/report/console.ts'
 import type { NodeLog } from '../../results/report/log-excerpt.ts'
 import { readMessagePieces } from '../../results/report/message-pieces.ts'
 import { type Briefly, briefly } from '../../results/report/proof-context.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
-import { files, writeVerdict, writeWhole } from '../../results/store.ts'
+import { files, StoreError, writeVerdict, writeWhole } from '../../results/store.ts'
+import { classifyError } from '../classify-error.ts'
+import { type Activity, measureActivity } from './activity.ts'
 import { findRun, type JudgeInput, type ReportMode } from './input.ts'
+import { withReasons } from './record.ts'
+import { listSituations } from './situations.ts'
 
 /** The text report, and the verdict in one line. */
 export interface ReportText extends Briefly {
   readonly text: string
 }
 
+export interface ReportOptions {
+  readonly reportMode: ReportMode
+  /** Whether to write the verdict and the page into the run's folder. */
+  readonly isStored: boolean
+}
+
 /**
  * Reports a verdict. For a run that was checked by its workload's checkers, updates `verdict.json` and the report page.
- * A history from another tool has no folder for them.
+ * A history from another tool has no folder for them. If they cannot be written, the verdict gets that as a reason.
  */
 export const reportVerdict = async (
-  { path, choice }: JudgeInput,
-  verdict: VerdictRecord,
+  { path, choice, withActivity }: JudgeInput,
+  judged: VerdictRecord,
   history: History,
-  reportMode: ReportMode,
-): Promise<ReportText> => {
+  { reportMode, isStored }: ReportOptions,
+): Promise<{ verdict: VerdictRecord; report: ReportText; activity?: Activity }> => {
   const found = choice === undefined ? await findRun(path) : undefined
-  if (found === undefined) return reportForeignHistory(verdict, history)
+  if (found === undefined) return { verdict: judged, report: reportForeignHistory(judged, history) }
   const { folder, run } = found
-  const reportPath = join(folder, files.report)
-  const hasPage = reportMode === 'report' || verdict.outcome !== 'valid'
-  writeVerdict(folder, verdict)
-  if (hasPage) writeWhole(folder, files.report, await renderPage({ folder, run, verdict }, history))
-  const logs = run !== undefined && hasPage ? await readLogs(folder, run, verdict, history) : []
-  const page = hasPage ? { reportPath } : {}
-  const text = consoleReport({ run, verdict, history, folder, logs, ...page })
-  return { text, ...briefly(run, verdict, history) }
+  const needsPage = reportMode === 'report' || judged.outcome !== 'valid'
+  let verdict = judged
+  let reportPath: string | undefined
+  // A finding is under version control, and has no logs from which to make a page.
+  if (isStored && !isSavedFinding(folder))
+    try {
+      writeVerdict(folder, verdict)
+      if (needsPage) {
+        writeWhole(folder, files.report, await renderPage({ folder, run, verdict }, history))
+        reportPath = join(folder, files.report)
+      }
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error
+      verdict = withReasons(verdict, [classifyError(error)])
+    }
+  const logs = needsPage || withActivity ? await readLogs(folder, run, verdict, history) : []
+  const text = consoleReport({ run, verdict, history, folder, logs, reportPath })
+  const report = { text, ...briefly(run, verdict, history) }
+  if (!withActivity) return { verdict, report }
+  const lines = logs.flatMap((log) => log.lines)
+  const activity = measureActivity({ run, verdict }, history, listSituations(history, lines))
+  return { verdict, report, activity }
 }
 
 /** Reports on a history that does not belong to a run. */

@@ -54,8 +54,10 @@ export const selectCheckers = async (
     const { run } = found
     const { planCheckersWithNotes } = await import('./plan-workload.ts')
     const workload =
-      (await loadPlugIn(run.isProgram ? 'programWorkloads' : 'workloads', run.workload)) ??
-      (await (await import('./own-workloads.ts')).findOwnWorkload(run.workload, input.path))
+      (await loadPlugIn(
+        run.cluster === 'programs' ? 'programWorkloads' : 'workloads',
+        run.workload,
+      )) ?? (await (await import('./own-workloads.ts')).findOwnWorkload(run.workload, input.path))
     return { ...planCheckersWithNotes(run, workload), availability }
   }
   if (choice?.model === undefined) return {}

@@ -6,22 +6,26 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Checker, Limits } from '../../checkers/checker.ts'
 import type { History } from '../../checkers/history/history.ts'
-import { FormatError } from '../../results/formats/format-error.ts'
+import type { Reason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
-import { StoreError } from '../../results/store.ts'
-import { messageOf, UsageError } from '../errors.ts'
+import { recordUnjudged } from '../../results/unjudged.ts'
+import { classifyError } from '../classify-error.ts'
+import { messageOf } from '../errors.ts'
+import type { Activity } from './activity.ts'
 import { noteAssumptions } from './assumptions.ts'
+import { compareWithStored, type Rechecked } from './check-again.ts'
 import { explainViolation } from './explanation.ts'
 import { describeInference } from './infer-model.ts'
-import { findProblems, type JudgeInput, loadHistory, type ReportMode } from './input.ts'
-import { type Budget, startLimits } from './limits.ts'
+import { findStoredVerdict, type JudgeInput, loadHistory, type ReportMode } from './input.ts'
+import { type CheckLimits, startLimits } from './limits.ts'
 import { findLogNotes } from './node-logs.ts'
-import { makeVerdictRecord, withProblems, withVacuity } from './record.ts'
+import { judgeHistory, withNotes, withReasons } from './record.ts'
 import type { ReportText } from './report.ts'
 import { OptionError, selectCheckers, selectModel, withModel } from './select.ts'
 
-export interface JudgeTask extends Budget {
+export interface JudgeTask {
   readonly input: JudgeInput
+  readonly limits: CheckLimits
   readonly reportMode: ReportMode
   /**
    * Receives a `JudgeStep` at each step, so that the pool can start the time limit, and keeps the verdict if the report
@@ -36,24 +40,27 @@ export type JudgeStep =
   | { readonly kind: 'loaded' }
   | { readonly kind: 'verdict'; readonly verdict: VerdictRecord }
 
-export type JudgeAnswer =
-  | { readonly kind: 'judged'; readonly verdict: VerdictRecord; readonly reportText?: ReportText }
-  | { readonly kind: 'malformed'; readonly message: string }
-  | { readonly kind: 'usage'; readonly message: string }
+export interface Judged {
+  readonly verdict: VerdictRecord
+  /** Absent if no report was requested, or if the limits did not suffice for it. */
+  readonly report?: ReportText
+  readonly activity?: Activity
+}
 
-const judgeTask = async (task: JudgeTask): Promise<JudgeAnswer> => {
+/** `wrongOption`: the options fit no input. */
+export type JudgeAnswer = Judged | { readonly wrongOption: string }
+
+const judgeTask = async (task: JudgeTask): Promise<Judged> => {
+  const { input, reportMode } = task
   const say = (step: JudgeStep): void => task.steps.postMessage(step)
   say({ kind: 'begun' })
-  const { history, notes } = await loadHistory(task.input)
-  const { verdict: known } = task.input
-  const verdict = known ?? (await runCheckers(task, history, notes, say))
-  if (task.reportMode === 'verdict') return { kind: 'judged', verdict }
-  const { reportVerdict: renewed } = await import('./report.ts')
-  return {
-    kind: 'judged',
-    verdict,
-    reportText: await renewed(task.input, verdict, history, task.reportMode),
-  }
+  const { history, notes } = await loadHistory(input)
+  const { verdict, replaces } = input.verdict
+    ? { verdict: input.verdict, replaces: true }
+    : await runCheckers(task, history, notes, say)
+  if (reportMode === 'verdict') return { verdict }
+  const { reportVerdict } = await import('./report.ts')
+  return reportVerdict(input, verdict, history, { reportMode, isStored: replaces })
 }
 
 const runCheckers = async (
@@ -61,21 +68,21 @@ const runCheckers = async (
   history: History,
   readNotes: readonly string[],
   say: (step: JudgeStep) => void,
-): Promise<VerdictRecord> => {
+): Promise<Rechecked> => {
   const input = await withModel(task.input, history)
   const checkers = await selectCheckers(input)
+  const stored = await findStoredVerdict(input)
   say({ kind: 'loaded' })
-  const limits = startLimits(task)
+  const limits = startLimits(task.limits)
   const notes = [
     ...readNotes,
     ...noteOnGuess(task.input, input),
     ...(await findLogNotes(input, limits)),
   ]
-  const verdicts = Object.entries(checkers).map(
-    ([name, check]) => [name, check(history, limits)] as const,
-  )
-  const record = makeVerdictRecord(input.path, Object.fromEntries(verdicts), notes)
-  const plain = withProblems(withVacuity(record, history), await findProblems(input))
+  const fresh = withNotes(judgeHistory(input.path, history, checkers, limits), notes)
+  const { verdict: plain, replaces } = stored
+    ? compareWithStored(fresh, stored)
+    : { verdict: withReasons(fresh, input.reasons ?? []), replaces: true }
   const doubted = await noteAssumptions(task.input.choice, input, history, plain, limits)
   const verdict =
     task.input.show === undefined
@@ -84,7 +91,7 @@ const runCheckers = async (
   say({ kind: 'verdict', verdict })
   const explained = await withExplanation(task, verdict, checkers, history)
   say({ kind: 'verdict', verdict: explained })
-  return explained
+  return { verdict: explained, replaces }
 }
 
 /** A note on the inferred model, if any. */
@@ -108,19 +115,19 @@ const withWitness = async (
 const EXPLANATION_MS = 10_000
 
 const withExplanation = async (
-  { input, ...budget }: JudgeTask,
+  { input, limits }: JudgeTask,
   verdict: VerdictRecord,
   checkers: Readonly<Record<string, Checker>>,
   history: History,
 ): Promise<VerdictRecord> => {
   if (input.choice !== undefined || verdict.valid !== false) return verdict
-  const budgetMs = Math.min(EXPLANATION_MS, budget.budgetMs)
+  const timeoutMs = Math.min(EXPLANATION_MS, limits.timeoutMs)
   try {
-    return await explainViolation(verdict, checkers, history, startLimits({ ...budget, budgetMs }))
+    return await explainViolation(verdict, checkers, history, startLimits({ ...limits, timeoutMs }))
   } catch (error) {
     // A bug in the explanation must not discard the verdict.
     const note = `the violation could not be explained further: ${messageOf(error)}`
-    return { ...verdict, notes: [...verdict.notes, note] }
+    return withNotes(verdict, [note])
   }
 }
 
@@ -129,13 +136,11 @@ export default async (task: JudgeTask): Promise<JudgeAnswer> => {
   try {
     return await judgeTask(task)
   } catch (error) {
-    if (error instanceof OptionError) return { kind: 'usage', message: error.message }
-    const isMalformed = [UsageError, FormatError, StoreError].some((kind) => error instanceof kind)
-    if (isMalformed || isSystemError(error)) return { kind: 'malformed', message: messageOf(error) }
-    throw error
+    if (error instanceof OptionError) return { wrongOption: error.message }
+    // Errors of the file system, such as a missing file, mean that the input cannot be read.
+    const found = classifyError(error, 'syscall' in Object(error) ? 'usage' : 'bug')
+    if (found.code === 'bug') throw error
+    const reason: Reason = found.code === 'usage' ? { ...found, code: 'malformed-input' } : found
+    return { verdict: recordUnjudged(task.input.path, reason) }
   }
 }
-
-/** Errors of the file system, such as a missing file. */
-const isSystemError = (error: unknown): boolean =>
-  error instanceof Error && 'syscall' in error && 'code' in error

@@ -1,5 +1,5 @@
 /**
- * Sends runs to workers and collects their results, each exactly once. The coordinator, not Redis, knows which runs are open: it
+ * The executor for a queue. Sends runs to workers and collects their results, each exactly once. The coordinator, not Redis, knows which runs are open: it
  * adds a job again if Redis has lost it, and ignores a second result for the same job.
  */
 import { randomBytes } from 'node:crypto'
@@ -8,21 +8,29 @@ import type { Redis } from 'ioredis'
 import bullmq from '#vendor/bullmq'
 import type { WorkerState } from '../../results/campaign.ts'
 import { defined } from '../../results/defined.ts'
+import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
+import { classifyError } from '../classify-error.ts'
 import { monotonicMs } from '../clock.ts'
-import { EnvironmentError, LostRun, UsageError, WithdrawnRun } from '../errors.ts'
-import { succeeds } from '../promises.ts'
-import type { Inputs } from './inputs.ts'
-import { listProblems, unpackOutcome, writeFiles } from './outcomes.ts'
 import {
-  type ClusterName,
-  clusterWords,
+  describeRun,
+  type Executor,
+  type ExecutorOptions,
+  failedResult,
+  type Job,
+  type RunResult,
+} from '../executor/executor.ts'
+import { withReasons } from '../judge/record.ts'
+import { succeeds } from '../promises.ts'
+import { backends } from '../run/backends.ts'
+import { unpackDelivery, writeFiles } from './delivery.ts'
+import type { Inputs } from './inputs.ts'
+import {
+  type Delivery,
+  deliveryKey,
   JOINED,
-  type JobData,
   nameQueue,
-  type Outcome,
-  outcomeKey,
   type Presence,
-  type Report,
   type Session,
 } from './protocol.ts'
 import {
@@ -37,7 +45,7 @@ import {
 } from './redis.ts'
 import { type Failure, WorkerFailures } from './worker-failures.ts'
 
-export interface CoordinatorOptions {
+export interface CoordinatorOptions extends ExecutorOptions {
   readonly address: string
   readonly redis: Redis
   readonly title: string
@@ -49,21 +57,16 @@ export interface CoordinatorOptions {
   readonly warn: (line: string) => void
 }
 
-export interface JobRequest extends JobData {
-  readonly cluster: ClusterName
-  /** For the dashboard and the workers' messages. */
-  readonly title: string
-}
-
-interface OpenJob extends JobRequest {
+interface OpenJob {
   readonly id: string
-  readonly settle: (report: Ended) => void
+  readonly job: Job
+  readonly settle: (ended: Ended) => void
   /** Checks in a row at which neither Redis nor a worker had it. */
   missing: number
 }
 
-/** Without a worker if Redis has given the job up. */
-type Ended = (Outcome & Partial<Report>) | 'withdrawn'
+/** `withdrawn`: no worker has begun it, or its result is no longer wanted. */
+type Ended = Delivery | 'withdrawn'
 
 const TICK_MS = 250
 /** Every so many ticks, all open jobs are compared with Redis. */
@@ -76,15 +79,9 @@ const KEPT_JOBS = 100
 /** Time for workers to interrupt their runs and send the results, ms. */
 const STOP_MS = 100_000
 
-const errors = {
-  late: LostRun,
-  lost: LostRun,
-  usage: UsageError,
-  environment: EnvironmentError,
-  bug: Error,
-}
+const NOT_RUN: Reason = { code: 'not-run', message: 'no worker began the run in time' }
 
-export class Coordinator {
+export class Coordinator implements Executor {
   private workers: readonly Presence[] = []
   readonly id = randomBytes(6).toString('hex')
   private state: Session['state'] = 'running'
@@ -134,13 +131,13 @@ export class Coordinator {
   }
 
   /** Runs at the same time; 1 without a worker. */
-  slotsFor(cluster: ClusterName): number {
+  concurrency(cluster: ClusterName): number {
     return this.workersFor(cluster).reduce((sum, one) => sum + one.capacity[cluster]!, 0) || 1
   }
 
   /** How many jobs keep all workers busy. Simulations are so short that the next one must be waiting already. */
-  widthFor(cluster: ClusterName): number {
-    return (cluster === 'sim' ? 2 : 1) * this.slotsFor(cluster)
+  backlog(cluster: ClusterName): number {
+    return (backends[cluster].isInMemory ? 2 : 1) * this.concurrency(cluster)
   }
 
   /** Waits for a worker that takes runs of this kind, or until the signal aborts. */
@@ -159,37 +156,52 @@ export class Coordinator {
   }
 
   /**
-   * Plays a run on some worker, and writes its files into the store. Waits as long as there is no worker.
-   * @throws WithdrawnRun; LostRun if it never ended or killed its workers; what the run threw
+   * Executes a job on some worker, and writes its files into the store. Waits as long as there is no worker.
+   * @param signal interrupts all runs of the session, not only this one
    */
-  async play<Answer>(request: JobRequest): Promise<{ answer: Answer; tookMs: number }> {
+  async run(job: Job, signal: AbortSignal): Promise<RunResult> {
+    signal.addEventListener('abort', this.stop)
+    if (signal.aborted) this.stop()
     const failures: Failure[] = []
     for (;;) {
-      const ended = this.isWithdrawing ? 'withdrawn' : await this.send(request)
-      // A simulation that is asked to stop may have to be killed.
-      if (ended === 'withdrawn' || (ended.kind === 'lost' && this.state !== 'running'))
-        throw new WithdrawnRun()
-      const { worker, tookMs = 0 } = ended
-      const name = this.workers.find(({ id }) => id === worker)?.name
-      const [reason] = listProblems(ended)
-      if (worker && reason === undefined) this.failures.noteSuccess(worker)
-      if (worker && reason !== undefined && ended.kind !== 'late' && !this.isWithdrawing) {
-        failures.push({ worker, reason, isCrash: ended.kind === 'lost' })
-        const workers = this.workersFor(request.cluster).map(({ id }) => id)
+      const ended = this.isWithdrawing ? 'withdrawn' : await this.send(job)
+      if (ended === 'withdrawn') return failedResult(job, signal.aborted ? INTERRUPTION : NOT_RUN)
+      const { worker, result } = ended
+      const error = result.verdict.outcome === 'error' ? result.verdict.reasons[0] : undefined
+      if (worker && error === undefined) this.failures.noteSuccess(worker)
+      if (worker && error !== undefined && error.code !== 'run-timeout' && !this.isWithdrawing) {
+        failures.push({ worker, reason: error.message, isCrash: error.code === 'run-lost' })
+        const workers = this.workersFor(job.spec.cluster).map(({ id }) => id)
         if (this.failures.shouldRetry(failures, workers)) continue
       }
-      if (ended.kind !== 'done')
-        throw new errors[ended.kind](`${name ? `worker ${name}: ` : ''}${ended.message}`)
-      writeFiles(ended.files, request.store)
-      return { answer: ended.answer as Answer, tookMs }
+      return this.receive(ended)
     }
   }
 
-  private send(request: JobRequest): Promise<Ended> {
+  private receive({ result, files, worker }: Delivery): RunResult {
+    const { verdict, folder: _, ...rest } = result
+    try {
+      writeFiles(files, this.options.store)
+    } catch (error) {
+      return { ...rest, verdict: withReasons(verdict, [classifyError(error)]) }
+    }
+    const name = this.workers.find(({ id }) => id === worker)?.name
+    if (name === undefined || result.report !== undefined || verdict.outcome !== 'error')
+      return result
+    // The run has no report that would say where it failed.
+    const reasons = verdict.reasons.map((one) => ({
+      ...one,
+      message: `worker ${name}: ${one.message}`,
+    }))
+    return { ...result, verdict: { ...verdict, reasons } }
+  }
+
+  private send(asked: Job): Promise<Ended> {
+    const job = { ...asked, limits: { ...this.options.limits, ...asked.limits } }
     return new Promise((settle) => {
-      const job = { ...request, id: `run-${++this.jobs}`, settle, missing: 0 }
-      this.open.set(job.id, job)
-      void succeeds(this.add(job))
+      const open = { job, id: `run-${++this.jobs}`, settle, missing: 0 }
+      this.open.set(open.id, open)
+      void succeeds(this.add(open))
     })
   }
 
@@ -202,11 +214,11 @@ export class Coordinator {
     return this.state !== 'running' || monotonicMs() >= this.withdrawAtMs
   }
 
-  /** Interrupts all runs. @param results whether to wait for what they have shown so far */
-  stop(results: 'wanted' | 'unwanted'): void {
-    if (this.state === 'running') this.state = 'stopping'
-    if (results === 'unwanted') this.abandonJobs()
-    else setTimeout(() => this.abandonJobs(), STOP_MS).unref()
+  /** Interrupts all runs, and waits a while for what they have shown so far. */
+  private readonly stop = (): void => {
+    if (this.state !== 'running') return
+    this.state = 'stopping'
+    setTimeout(() => this.abandonJobs(), STOP_MS).unref()
   }
 
   private abandonJobs(): void {
@@ -216,7 +228,8 @@ export class Coordinator {
   /** Ends the session, and removes it from Redis. */
   async close(): Promise<void> {
     const { redis, clusters } = this.options
-    this.stop('unwanted')
+    this.stop()
+    this.abandonJobs()
     this.ending.abort()
     await giveTime(this.ticking, 500)
     this.state = 'ended'
@@ -229,55 +242,60 @@ export class Coordinator {
     )
   }
 
-  private settle(id: string, outcome: Ended): void {
-    this.open.get(id)?.settle(outcome)
+  private settle(id: string, ended: Ended): void {
+    this.open.get(id)?.settle(ended)
     this.open.delete(id)
   }
 
   /** Redis ignores a job whose id it knows. */
-  private add({ id, cluster, title, task, store, timeoutMs }: OpenJob) {
+  private add({ id, job }: OpenJob) {
+    const { spec } = job
+    const title = `${spec.system}, seed ${spec.seed}: ${describeRun(spec)}`
     const options = { jobId: id, removeOnComplete: KEPT_JOBS, removeOnFail: KEPT_JOBS }
-    return this.queues.get(cluster)!.add(title, { task, store, timeoutMs }, options)
+    return this.queues.get(spec.cluster)!.add(title, job, options)
   }
 
-  /** Takes the outcome of a job out of Redis, if it is there. */
+  /** Takes the result of a job out of Redis, if it is there. */
   private async collect(id: string): Promise<void> {
     const { redis } = this.options
-    const key = outcomeKey(this.id, id)
+    const key = deliveryKey(this.id, id)
     const packed = await redis.getBuffer(key)
     if (packed === null) return
-    this.settle(id, await unpackOutcome(packed))
+    this.settle(id, await unpackDelivery(packed))
     await redis.del(key)
   }
 
   /** Finds out what became of a job whose events may have been lost. */
-  private async check(job: OpenJob): Promise<void> {
-    const queue = this.queues.get(job.cluster)!
-    const state = await queue.getJobState(job.id)
-    await this.collect(job.id)
-    if (!this.open.has(job.id)) return
-    const isTaken = this.workers.some(({ jobs }) => jobs.includes(outcomeKey(this.id, job.id)))
-    job.missing = !isTaken && (state === 'completed' || state === 'unknown') ? job.missing + 1 : 0
+  private async check(open: OpenJob): Promise<void> {
+    const queue = this.queues.get(open.job.spec.cluster)!
+    const state = await queue.getJobState(open.id)
+    await this.collect(open.id)
+    if (!this.open.has(open.id)) return
+    const isTaken = this.workers.some(({ jobs }) => jobs.includes(deliveryKey(this.id, open.id)))
+    open.missing = !isTaken && (state === 'completed' || state === 'unknown') ? open.missing + 1 : 0
     // A worker that has lost its job in a restart of Redis still sends the result.
     if (isTaken) return
     if (state === 'failed') {
-      const reason = (await queue.getJob(job.id))?.failedReason ?? ''
+      const reason = (await queue.getJob(open.id))?.failedReason ?? ''
       const message = /stalled/.test(reason) ? 'every worker that took the run died' : reason
-      this.settle(job.id, { kind: 'lost', message })
+      this.settle(open.id, {
+        result: failedResult(open.job, { code: 'run-lost', message }),
+        files: {},
+      })
     } else if (this.isWithdrawing) {
       // Redis does not remove a job whose worker lives.
-      if ((await queue.remove(job.id)) === 1) this.settle(job.id, 'withdrawn')
-    } else if (job.missing > 1) {
-      await queue.remove(job.id)
-      await this.add(job)
+      if ((await queue.remove(open.id)) === 1) this.settle(open.id, 'withdrawn')
+    } else if (open.missing > 1) {
+      await queue.remove(open.id)
+      await this.add(open)
     }
   }
 
   private announce(): Promise<void> {
-    const { redis, title, inputs, clusters } = this.options
+    const { redis, title, inputs, clusters, store } = this.options
     const { id, state } = this
     const excluded = Object.fromEntries(this.failures.excluded)
-    return sessionsIn(redis).publish({ ...inputs, id, title, clusters, state, excluded })
+    return sessionsIn(redis).publish({ ...inputs, id, title, clusters, store, state, excluded })
   }
 
   private async keepTicking(): Promise<void> {
@@ -315,7 +333,7 @@ export class Coordinator {
       if (reason === JOINED) this.say(id, `worker ${name} joined`, printLine)
       else if (reason !== undefined) this.say(id, `worker ${name} takes no runs: ${reason}`, warn)
     }
-    this.reportWaiting([...this.open.values()].map(({ cluster }) => cluster))
+    this.reportWaiting([...this.open.values()].map(({ job }) => job.spec.cluster))
   }
 
   private reportWaiting(clusters: readonly ClusterName[]): void {
@@ -324,7 +342,7 @@ export class Coordinator {
     for (const cluster of new Set(clusters))
       if (this.workersFor(cluster).length > 0) this.said.delete(cluster)
       else {
-        const line = `waiting for a worker that can run ${clusterWords[cluster]}: ${start}`
+        const line = `waiting for a worker that can run ${backends[cluster].label}: ${start}`
         this.say(cluster, line, this.options.warn)
       }
   }

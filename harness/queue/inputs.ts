@@ -2,9 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execaSync } from 'execa'
-import type { Case } from '../ci/case.ts'
-import { looksLikeFile } from '../judge/user-file.ts'
-import type { GivenSystem } from '../user-systems/resolve.ts'
+import type { SystemSpec } from '../../results/run.ts'
 import { version } from '../version.ts'
 import { digestOf } from '../vm/cache.ts'
 
@@ -38,20 +36,22 @@ export const identifyBuild = (): string => {
   return build
 }
 
-/** The files that name a user's system. */
-export const listSystemFiles = (given: GivenSystem): readonly string[] => {
-  if (typeof given === 'string') return looksLikeFile(given) ? [given] : []
-  if ('compose' in given)
-    return [...given.compose, ...(given.envFiles ?? []), join(dirname(given.compose[0]!), '.env')]
-  return 'program' in given ? given.program.split(' ') : []
-}
-
-/** The files that a case of `schism ci` reads. */
-export const listCaseFiles = ({ given, request }: Case): readonly string[] => [
-  ...listSystemFiles(given),
-  ...[request.workload ?? ''].filter(looksLikeFile),
-  ...(request.planFile === undefined ? [] : [request.planFile]),
+/** The files of the user that a run reads. Some of the words of a program's command may be no files. */
+export const listUserFiles = ({ userSystem, workloadFile }: SystemSpec): readonly string[] => [
+  ...listSystemFiles(userSystem),
+  ...(workloadFile === undefined ? [] : [workloadFile]),
 ]
+
+const listSystemFiles = (system: SystemSpec['userSystem']): readonly string[] => {
+  if (typeof system !== 'object') return system === undefined ? [] : [system]
+  if ('compose' in system)
+    return [
+      ...system.compose,
+      ...(system.envFiles ?? []),
+      join(dirname(system.compose[0]!), '.env'),
+    ]
+  return 'program' in system ? system.program.split(' ') : []
+}
 
 const digestFile = (path: string): string | undefined =>
   existsSync(path) && statSync(path).isFile() ? digestOf(readFileSync(path)) : undefined

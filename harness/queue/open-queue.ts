@@ -1,16 +1,14 @@
 /** Opens the queue of `--queue` for one command. Without an address, it also starts a Redis and a worker on this machine. */
 import { randomBytes } from 'node:crypto'
-import { availableParallelism } from 'node:os'
+import type { SystemSpec } from '../../results/run.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
-import { openEngine } from '../cluster/docker/engine.ts'
-import { clean } from '../cluster/docker/remove.ts'
-import { cleanTempFolders } from '../cluster/docker/temp-folder.ts'
-import { EnvironmentError } from '../errors.ts'
+import { EnvironmentError, UsageError } from '../errors.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
+import { backends, usualConcurrency } from '../run/backends.ts'
 import { checkQemu } from '../vm/qemu.ts'
 import { Coordinator, type CoordinatorOptions } from './coordinator.ts'
-import { readInputs } from './inputs.ts'
-import { type ClusterName, clusterWords } from './protocol.ts'
+import { listUserFiles, readInputs } from './inputs.ts'
 import { connect, startLocalRedis } from './redis.ts'
 import { QueueWorker, type WorkerOptions } from './worker.ts'
 
@@ -29,25 +27,24 @@ export const inspectMachine = async (wanted: readonly ClusterName[], jobs: numbe
     vm: noEngine ?? (qemu?.state === 'ok' ? undefined : qemu?.says),
   }
   const reasonOf = (cluster: ClusterName) => reasons[cluster as keyof typeof reasons]
-  const usual = { sim: availableParallelism(), vm: availableParallelism(), docker: 1, own: 1 }
   const possible = wanted.filter((cluster) => reasonOf(cluster) === undefined)
   const missing = wanted
     .filter((cluster) => !possible.includes(cluster))
-    .map((cluster) => `cannot run ${clusterWords[cluster]}: ${reasonOf(cluster)}`)
+    .map((cluster) => `cannot run ${backends[cluster].label}: ${reasonOf(cluster)}`)
   if (possible.length === 0) throw new EnvironmentError(missing[0]!)
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
-  const machine: Pick<WorkerOptions, 'capacity' | 'abilities' | 'clean'> = {
-    capacity: Object.fromEntries(possible.map((cluster) => [cluster, jobs ?? usual[cluster]])),
+  const machine: Pick<WorkerOptions, 'capacity' | 'abilities'> = {
+    capacity: Object.fromEntries(
+      possible.map((cluster) => [cluster, jobs ?? usualConcurrency(cluster)]),
+    ),
     abilities: Object.keys(abilities).filter((ability) => !lacking.includes(ability)),
-    clean: () =>
-      needsEngine && !noEngine ? clean(openEngine(), { all: false }) : cleanTempFolders(false),
   }
   return { machine, missing }
 }
 
 export interface QueueRequest extends Omit<CoordinatorOptions, 'redis' | 'inputs'> {
-  /** The files that runs read. */
-  readonly files: readonly string[]
+  /** The systems of the runs. Workers must have the same files. */
+  readonly runs: readonly SystemSpec[]
   /** For the worker on this machine, if there is no address. */
   readonly jobs: number | undefined
 }
@@ -60,6 +57,10 @@ export const withQueue = async <T>(
   request: QueueRequest,
   use: (coordinator: Coordinator) => Promise<T>,
 ): Promise<T> => {
+  if (request.clusters.includes('hosts'))
+    throw new UsageError(
+      '--queue: cannot be combined with --hosts, because runs would disturb each other',
+    )
   const undo: (() => unknown)[] = []
   try {
     const local = request.address === '' && (await startLocalRedis(randomBytes(12).toString('hex')))
@@ -79,7 +80,7 @@ export const withQueue = async <T>(
       )
       request.printLine(`started a queue; more workers on this machine can join ${address}`)
     }
-    const inputs = readInputs(request.files)
+    const inputs = readInputs(request.runs.flatMap(listUserFiles))
     const coordinator = new Coordinator({ ...request, address, redis, inputs })
     undo.push(() => coordinator.close())
     // The order of a matrix depends on the number of workers.

@@ -68,7 +68,7 @@ test('ci with a queue of its own has the results, the files and the exit code of
     rmSync(join(cwd, 'results'), { recursive: true, force: true })
     const { exitCode, stdout } = await schism('ci', 'ci.json', '--json', '--jobs', '1', ...more)
     const cases = (JSON.parse(stdout) as CiRecord).cases.map(({ tookMs: _, ...one }) => {
-      const folder = join(cwd, 'results/ci', one.run!)
+      const folder = join(cwd, 'results/runs/ci', one.run!)
       const files = readdirSync(folder, { recursive: true }).toSorted()
       return {
         ...one,

@@ -1,20 +1,16 @@
 /** Connects to the Redis or Valkey of a queue, or starts one. */
+
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
 import { Redis } from 'ioredis'
 import bullmq from '#vendor/bullmq'
+import type { ClusterName } from '../../results/run-parameters.ts'
 import { codedMessageOf, EnvironmentError, UsageError } from '../errors.ts'
+import type { Job } from '../executor/executor.ts'
 import { succeeds } from '../promises.ts'
-import {
-  type ClusterName,
-  type JobData,
-  nameQueue,
-  PREFIX,
-  type Presence,
-  type Session,
-} from './protocol.ts'
+import { nameQueue, PREFIX, type Presence, type Session } from './protocol.ts'
 
 const RECONNECT_MS = 500
 /** A server that answers nothing for so long is no Redis. */
@@ -160,7 +156,7 @@ export const registerQueues = async (
 
 /** The queue for one kind of cluster. It shares the connection, and does not close it. */
 export const openQueue = (redis: Redis, session: string, cluster: ClusterName) =>
-  new bullmq.Queue<JobData>(nameQueue(session, cluster), {
+  new bullmq.Queue<Job>(nameQueue(session, cluster), {
     ...{ connection: redis, prefix: PREFIX, skipVersionCheck: true },
     streams: { events: { maxLen: 1000 } },
   }).on('error', () => {})

@@ -1,43 +1,46 @@
 /**
- * `schism worker`: joins every session whose runs it can play, and plays their jobs in child processes. BullMQ gives the job of a
+ * `schism worker`: joins every session whose runs it can execute, and gives their jobs to a local executor. BullMQ gives the job of a
  * worker that dies to another one, when its lock is no longer renewed.
  */
 import { randomBytes } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Job } from 'bullmq'
+import type { Job as QueuedJob } from 'bullmq'
 import type { Redis } from 'ioredis'
 import bullmq from '#vendor/bullmq'
+import { hasReason, INTERRUPTION } from '../../results/outcome.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
+import { classifyError } from '../classify-error.ts'
 import { monotonicMs } from '../clock.ts'
+import { withTempFolder } from '../cluster/docker/temp-folder.ts'
+import { Interrupted } from '../errors.ts'
+import { failedResult, type Job } from '../executor/executor.ts'
+import { LocalExecutor } from '../executor/local.ts'
+import { Slots } from '../executor/slots.ts'
+import { DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
 import { succeeds } from '../promises.ts'
-import { findDifference, identifyBuild } from './inputs.ts'
-import { listProblems, packOutcome } from './outcomes.ts'
+import { backends } from '../run/backends.ts'
+import { collectFiles, packDelivery } from './delivery.ts'
+import { findDifference, identifyBuild, listUserFiles } from './inputs.ts'
 import {
-  type ClusterName,
-  clusterWords,
+  type Delivery,
+  deliveryKey,
   JOINED,
-  type JobData,
   nameQueue,
-  type Outcome,
-  outcomeKey,
   type Presence,
   type Session,
 } from './protocol.ts'
 import { giveTime, removeQueues, sessionsIn, waitingConnection, workersIn } from './redis.ts'
-import { Runner } from './runner.ts'
-import { Slots } from './slots.ts'
 
 export interface WorkerOptions extends Pick<Presence, 'capacity' | 'abilities'> {
   readonly address: string
   readonly redis: Redis
   readonly name?: string | undefined
-  /** Replaces the coordinator's time limit for each run, ms. */
+  /** Replaces the usual deadline of each run, ms. */
   readonly timeoutMs?: number | undefined
   /** Whether to end after the first session. */
   readonly isOnce?: boolean
-  /** Removes the containers of killed runs. */
-  readonly clean: () => Promise<unknown>
   readonly printLine: (line: string) => void
   /** Ends the worker. Its runs are interrupted, and go back to the queue. */
   readonly signal: AbortSignal
@@ -54,7 +57,7 @@ const RETURN_MS = 10_000
 const REFUSAL_MS = 5000
 /** Attempts to store a result that Redis refuses. */
 const MOST_REFUSALS = 8
-const OUTCOME_S = 3600
+const DELIVERY_S = 3600
 const LEAST_FREE_BYTES = 100 * 2 ** 20
 /** After a run has failed on a full disk, the worker rests at least so long, ms. */
 const REST_MS = 60_000
@@ -62,9 +65,10 @@ const REST_MS = 60_000
 interface Joined {
   session: Session
   seenMs: number
-  readonly consumers: readonly InstanceType<typeof bullmq.Worker<JobData>>[]
-  readonly runners: Set<Runner>
-  readonly idle: Runner[]
+  readonly consumers: readonly InstanceType<typeof bullmq.Worker<Job>>[]
+  /** Its processes load files of the user, which may change before the next session. */
+  readonly executor: LocalExecutor
+  readonly interrupt: AbortController
   readonly working: Set<Promise<unknown>>
   /** Whether its jobs go back to the queue. */
   isLeaving: boolean
@@ -80,11 +84,13 @@ export class QueueWorker {
   private readonly joined = new Map<string, Joined>()
   private readonly leaving = new Map<string, Promise<void>>()
   private readonly refused = new Map<string, { readonly says: string; readonly atMs: number }>()
-  /** The outcome keys of the jobs that it has taken. */
+  /** The delivery keys of the jobs that it has taken. */
   private readonly taken = new Set<string>()
-  /** Idle processes for simulated hunts. They outlive a session, because their code needs a hundred runs to reach full speed. */
-  private readonly warm: Runner[] = []
-  private readonly running = new Map<Job, string>()
+  /** For simulations of schism's own systems. It outlives a session, because its code needs a hundred runs to reach full speed. */
+  private warm: LocalExecutor | undefined
+  /** Holds the files of a run until they are sent. */
+  private store = ''
+  private readonly running = new Map<QueuedJob, string>()
   private trouble: { readonly says: string; readonly untilMs: number } | undefined
   private hasServed = false
 
@@ -95,7 +101,14 @@ export class QueueWorker {
   }
 
   /** Works until the signal aborts. */
-  async work(): Promise<void> {
+  work(): Promise<void> {
+    return withTempFolder((store) => {
+      this.store = store
+      return this.serveSessions()
+    })
+  }
+
+  private async serveSessions(): Promise<void> {
     const { redis, signal, isOnce, printLine } = this.options
     let wasConnected = true
     while (!signal.aborted && !(isOnce && this.hasServed && this.joined.size === 0)) {
@@ -112,7 +125,7 @@ export class QueueWorker {
     }
     for (const one of [...this.joined.values()]) this.leave(one, 'to others')
     await Promise.all(this.leaving.values())
-    await Promise.all(this.warm.map((runner) => runner.close()))
+    await this.warm?.close()
     await giveTime(workersIn(redis).remove(this.id))
   }
 
@@ -167,8 +180,7 @@ export class QueueWorker {
   private follow(session: Session): void {
     const known = this.joined.get(session.id)
     if (known !== undefined) {
-      if (session.state === 'stopping' && known.session.state === 'running')
-        for (const runner of known.runners) void runner.close()
+      if (session.state === 'stopping') known.interrupt.abort(new Interrupted())
       Object.assign(known, { session, seenMs: monotonicMs() })
       return
     }
@@ -178,7 +190,7 @@ export class QueueWorker {
       monotonicMs() - (earlier?.atMs ?? -Infinity) < REFUSAL_MS || this.leaving.has(session.id)
     if (isKnown || session.state !== 'running' || this.trouble !== undefined) return
     const clusters = session.clusters.filter((cluster) => cluster in capacity)
-    const wanted = session.clusters.map((cluster) => clusterWords[cluster]).join(' or ')
+    const wanted = session.clusters.map((cluster) => backends[cluster].label).join(' or ')
     const refusal =
       clusters.length === 0
         ? `it cannot run ${wanted}`
@@ -197,13 +209,13 @@ export class QueueWorker {
   private join(session: Session, clusters: readonly ClusterName[]): void {
     const { address, capacity } = this.options
     const consumers = clusters.map((cluster) =>
-      new bullmq.Worker<JobData>(
+      new bullmq.Worker<Job>(
         nameQueue(session.id, cluster),
         (job, token) => {
           const count = Math.floor(this.cores / capacity[cluster]!)
-          const work = this.slots.use(count, () => this.handleJob(one, cluster, job, token))
+          const work = this.slots.use(count, () => this.handleJob(one, job, token))
           one.working.add(work)
-          const key = outcomeKey(session.id, job.id!)
+          const key = deliveryKey(session.id, job.id!)
           this.taken.add(key)
           return work.finally(() => {
             one.working.delete(work)
@@ -220,8 +232,13 @@ export class QueueWorker {
       ).on('error', () => {}),
     )
     const one: Joined = {
-      ...{ session, consumers, seenMs: monotonicMs(), isLeaving: false },
-      ...{ runners: new Set(), idle: [], working: new Set() },
+      session,
+      consumers,
+      seenMs: monotonicMs(),
+      isLeaving: false,
+      executor: this.createExecutor(),
+      interrupt: new AbortController(),
+      working: new Set(),
     }
     this.joined.set(session.id, one)
   }
@@ -232,7 +249,8 @@ export class QueueWorker {
     const { id, title, clusters } = one.session
     const finish = async (): Promise<void> => {
       const closing = Promise.all(one.consumers.map((consumer) => succeeds(consumer.close())))
-      await Promise.all([...one.runners].map((runner) => runner.close()))
+      one.interrupt.abort(new Interrupted())
+      await one.executor.close()
       await giveTime(Promise.all([closing, Promise.allSettled(one.working)]))
       for (const consumer of one.consumers) void succeeds(consumer.disconnect())
       if (how === 'for good') await giveTime(removeQueues(redis, id, clusters))
@@ -245,42 +263,48 @@ export class QueueWorker {
     this.leaving.set(id, finish())
   }
 
-  private async handleJob(
-    one: Joined,
-    cluster: ClusterName,
-    job: Job<JobData>,
-    token: string | undefined,
-  ): Promise<string> {
-    const begun = monotonicMs()
-    const unstarted = { kind: 'lost', message: 'the command is stopping' } as const
-    const canStart = !one.isLeaving && !this.trouble
-    const isWanted = one.session.state === 'running'
-    const outcome = !isWanted
-      ? unstarted
-      : canStart
-        ? await this.play(one, cluster, job)
-        : undefined
-    const isFull = outcome !== undefined && hasFilledDisk(outcome)
-    if (isFull) this.rest('a run failed because a disk is full; make room there', REST_MS)
-    if (outcome === undefined || isFull || one.isLeaving) {
-      // Without a pause, this worker would take the job again at once.
-      if (!one.isLeaving) await delay(TICK_MS)
-      await job.moveToWait(token)
-      throw new bullmq.WaitingError()
-    }
-    await this.report(one, job, outcome, monotonicMs() - begun)
-    this.runs++
-    return `played by ${this.name}`
+  private createExecutor(): LocalExecutor {
+    const { store, cores: jobs } = this
+    // Each job brings the coordinator's limits.
+    const limits = DEFAULT_CHECK_LIMITS
+    return new LocalExecutor({ store, limits, jobs, deadlineMs: this.options.timeoutMs })
   }
 
-  /** Stores the outcome of a job. Waits for a Redis that is down, but not for one that is full. */
-  private async report(one: Joined, job: Job, outcome: Outcome, tookMs: number): Promise<void> {
+  private async handleJob(
+    one: Joined,
+    queued: QueuedJob<Job>,
+    token: string | undefined,
+  ): Promise<string> {
+    const canStart = !one.isLeaving && !this.trouble
+    const isWanted = one.session.state === 'running'
+    const delivery = !isWanted
+      ? { result: failedResult(queued.data, INTERRUPTION), files: {} }
+      : canStart
+        ? await this.execute(one, queued)
+        : undefined
+    const verdict = delivery?.result.verdict
+    const isFull = verdict?.outcome === 'error' && hasReason(verdict, 'disk-full')
+    if (isFull) this.rest('a run failed because a disk is full; make room there', REST_MS)
+    if (delivery === undefined || isFull || one.isLeaving) {
+      // Without a pause, this worker would take the job again at once.
+      if (!one.isLeaving) await delay(TICK_MS)
+      await queued.moveToWait(token)
+      throw new bullmq.WaitingError()
+    }
+    await this.deliver(one, queued, delivery)
+    this.runs++
+    return `executed by ${this.name}`
+  }
+
+  /** Stores the result of a job. Waits for a Redis that is down, but not for one that is full. */
+  private async deliver(one: Joined, queued: QueuedJob, delivery: Delivery): Promise<void> {
     const { redis, printLine } = this.options
-    if (outcome.kind !== 'done') printLine(`${job.name}: ${outcome.message}`)
-    const packed = await packOutcome({ ...outcome, worker: this.id, tookMs })
-    const key = outcomeKey(one.session.id, job.id!)
+    const { outcome, reasons } = delivery.result.verdict
+    if (outcome === 'error') printLine(`${queued.name}: ${reasons[0]!.message}`)
+    const packed = await packDelivery({ ...delivery, worker: this.id })
+    const key = deliveryKey(one.session.id, queued.id!)
     for (let refusals = 0; !one.isLeaving; await delay(TICK_MS)) {
-      const error = await redis.set(key, packed, 'EX', OUTCOME_S).catch((error: Error) => error)
+      const error = await redis.set(key, packed, 'EX', DELIVERY_S).catch((error: Error) => error)
       if (error === 'OK') return
       if (!error.message.startsWith('OOM') || ++refusals < MOST_REFUSALS) continue
       throw new Error(
@@ -289,32 +313,23 @@ export class QueueWorker {
     }
   }
 
-  private async play(one: Joined, cluster: ClusterName, job: Job<JobData>): Promise<Outcome> {
-    const { timeoutMs = job.data.timeoutMs, clean, printLine } = this.options
-    const isSimulated = cluster === 'sim'
-    // All other processes load files of the user, which may change between sessions.
-    const idle = job.data.task.kind === 'trial' ? this.warm : one.idle
-    let runner = idle.pop()
-    if (runner?.isUsable !== true) runner = new Runner()
-    one.runners.add(runner)
-    this.running.set(job, job.name)
-    if (!isSimulated) {
-      printLine(`starts ${job.name}`)
-      void succeeds(job.updateProgress({ worker: this.name }))
+  private async execute(one: Joined, queued: QueuedJob<Job>): Promise<Delivery> {
+    const job = queued.data
+    const { isInMemory } = backends[job.spec.cluster]
+    this.running.set(queued, queued.name)
+    if (!isInMemory) {
+      this.options.printLine(`starts ${queued.name}`)
+      void succeeds(queued.updateProgress({ worker: this.name }))
     }
-    const outcome = await runner.play({ ...job.data, timeoutMs }, isSimulated)
-    if (runner.isUsable) idle.push(runner)
-    else await runner.close()
-    if (!one.idle.includes(runner)) one.runners.delete(runner)
-    if (runner.wasKilled) await succeeds(clean())
-    this.running.delete(job)
-    return outcome
+    this.warm ??= this.createExecutor()
+    const executor =
+      isInMemory && !job.commit && listUserFiles(job.spec).length === 0 ? this.warm : one.executor
+    const result = await executor.run(job, one.interrupt.signal)
+    this.running.delete(queued)
+    try {
+      return collectFiles(result, this.store, one.session.store)
+    } catch (error) {
+      return { result: failedResult(job, classifyError(error, 'infrastructure')), files: {} }
+    }
   }
 }
-
-/** Whether the worker's own disk made a run fail. A tested node whose disk a fault has filled only says so in its log. */
-const hasFilledDisk = (outcome: Outcome): boolean =>
-  listProblems(outcome).some(
-    (problem) =>
-      /^cannot |: cannot be |^ENOSPC/.test(problem) && /ENOSPC|no space left/i.test(problem),
-  )

@@ -4,14 +4,13 @@
  * keeps halving the interval after the last moment from which a branch escaped.
  */
 import { type BranchMoment, findDecisiveInterval } from '../../results/machine.ts'
-import { findFirst } from '../hunt/players.ts'
+import type { Share } from '../../results/sequential-test.ts'
 
 export interface BranchOptions {
   /** The end of the run, s. */
   readonly endS: number
-  /** Whether a branch shows the anomaly; undefined if it has no verdict. */
-  readonly play: (atS: number, seed: number) => Promise<boolean | undefined>
-  readonly threads: number
+  /** Executes one branch for each seed, and counts those with a verdict and those that show the anomaly. */
+  readonly measure: (atS: number, seeds: readonly number[]) => Promise<Share>
   readonly isOver: () => boolean
 }
 
@@ -23,7 +22,7 @@ const PRECISION_S = 0.06
 const MOST_BATCHES = 50
 
 export const exploreBranches = async (options: BranchOptions): Promise<BranchMoment[]> => {
-  const { endS, play, threads, isOver } = options
+  const { endS, measure, isOver } = options
   // The run itself is the only branch from its end.
   const moments = [{ atS: endS, violations: 1, runs: 1 }]
   for (let batch = 0; batch < MOST_BATCHES && !isOver(); batch++) {
@@ -31,12 +30,9 @@ export const exploreBranches = async (options: BranchOptions): Promise<BranchMom
     if (atS === undefined) break
     const moment = moments.find((one) => one.atS === atS) ?? { atS, violations: 0, runs: 0 }
     const seeds = Array.from({ length: BATCH }, (_, nth) => 1 + batch * BATCH + nth)
-    await findFirst(seeds, threads, isOver, async (seed) => {
-      const shows = await play(atS, seed)
-      if (shows !== undefined) moment.runs++
-      if (shows === true) moment.violations++
-      return undefined
-    })
+    const { violations, runs } = await measure(atS, seeds)
+    moment.violations += violations
+    moment.runs += runs
     if (moment.runs === 0) break
     if (!moments.includes(moment)) moments.push(moment)
     moments.sort((a, b) => a.atS - b.atS)

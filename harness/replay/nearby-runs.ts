@@ -4,10 +4,10 @@
  */
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedEpisode } from '../../results/schedule.ts'
-import { replaceTriggers, shakeFaults } from '../hunt/reductions.ts'
-import { MACHINE_RATE } from '../hunt/trial.ts'
-import type { Violation } from '../hunt/violation.ts'
+import { replaceTriggers, shakeFaults } from '../minimize/reductions.ts'
+import type { Violation } from '../minimize/violation.ts'
 import { random } from '../random.ts'
+import { backends } from '../run/backends.ts'
 import { round } from '../schedule/times.ts'
 
 /** Time before the first fault and after the last one, s. */
@@ -26,14 +26,16 @@ export const listNearbyRuns = function* (found: Violation): Generator<RunRecord,
     const variant = { ...cut, seed, schedule: { ...cut.schedule, episodes } }
     yield {
       ...(nth < WIDTHS.length ? variant : shakeFaults(variant, chance)),
-      ...{ cluster: 'vm', lenientFaults: true, rate: Math.min(run.rate, MACHINE_RATE) },
+      cluster: 'vm',
+      lenientFaults: true,
+      rate: Math.min(run.rate, backends.vm.maxRate!),
     }
   }
 }
 
-const cutAroundProof = ({ run, executed, calls, proof }: Violation, width: number): RunRecord => {
+const cutAroundProof = ({ run, executed, calls, anomaly }: Violation, width: number): RunRecord => {
   const { quietTimeS: _, ...timed } = replaceTriggers(run, executed)[0] ?? run
-  const proofS = calls.findLast(({ index }) => proof.anomaly.ops.includes(index))?.at ?? 0
+  const proofS = calls.findLast(({ index }) => anomaly.ops.includes(index))?.at ?? 0
   const distance = ({ at = 0, for: length }: PlannedEpisode): number =>
     Math.max(0, at - proofS, proofS - at - length)
   const kept = timed.schedule.episodes.toSorted((a, b) => distance(a) - distance(b)).slice(0, width)

@@ -1,50 +1,115 @@
-/** Reads a stored run or a finding, so that it can be played again. */
-import { existsSync, statSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { resolveRun } from '../../results/archive/resolve.ts'
+/** Turns a stored run, a finding or a known bug into a specification, so that it can be executed again. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { readStored } from '../../results/archive/stored.ts'
 import { defined } from '../../results/defined.ts'
-import { findingFiles } from '../../results/finding.ts'
+import { type KnownBug, specifyKnownBug } from '../../results/known-bug.ts'
 import { readRun } from '../../results/read-run.ts'
-import type { RunRecord } from '../../results/run.ts'
-import { runSpec } from '../../results/run-spec.ts'
+import type { RunRecord, SystemSpec } from '../../results/run.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
 import { files } from '../../results/store.ts'
 import { UsageError } from '../errors.ts'
-import { type RunRequest, readFinding } from '../run/request.ts'
+import { planRun } from '../run/plan.ts'
+import { findDifferences, type RunRequest, readFinding, specifyFinding } from '../run/request.ts'
+import { chooseCluster, loadSystem, type ResolvedSystem } from '../user-systems/resolve.ts'
+import type { FoundRun } from './find-run.ts'
 
-export interface Recorded {
-  readonly folder: string
-  /** The request that repeats it. */
-  readonly request: RunRequest
-  /** Absent for a finding that is not in the folder of its run. */
-  readonly run?: RunRecord
-  /** The anomaly of a finding. */
-  readonly anomaly?: string
+/** What the user wants to be different. */
+export interface Changes {
+  readonly cluster?: ClusterName | undefined
+  readonly systemVersion?: string | undefined
+  readonly image?: string | undefined
+  readonly promise?: string | undefined
+  readonly options?: RunRequest['options']
+  /** The file of the user's workload. It is loaded only if the user names it again. */
+  readonly workloadFile?: string | undefined
+  /** For a known bug: run the version without it. */
+  readonly isControl?: boolean
 }
 
-/** @param text the id of a run, its folder, the folder of a finding, or a finding's plan @throws UsageError, StoreError */
-export const readRecorded = (store: string, text: string): Recorded => {
-  const isFile = statSync(text, { throwIfNoEntry: false })?.isFile() === true
-  const hasPlan = (path: string): boolean => existsSync(join(path, findingFiles.plan))
-  const folder = isFile ? dirname(text) : hasPlan(text) ? text : resolveRun(store, text)
-  const planFile = isFile ? text : join(folder, findingFiles.plan)
-  const finding = existsSync(planFile) ? readFinding(planFile) : undefined
-  const run = existsSync(join(folder, files.run)) ? readRun(folder) : undefined
-  const plan = finding ?? run
-  if (plan === undefined)
+export interface Recorded {
+  readonly found: ResolvedSystem
+  /** The run, planned again. */
+  readonly run: RunRecord
+  /** Where it was recorded. */
+  readonly cluster: ClusterName
+  /** Whether the user's changes make it another run than the recorded one. */
+  readonly isChanged: boolean
+  /** Absent for a known bug. */
+  readonly folder?: string
+  /** The type of the anomaly that it showed; absent if it had no violation. */
+  readonly anomaly?: string
+  /** What has changed in schism since a finding was saved, one line each. */
+  readonly differences: readonly string[]
+}
+
+/** Loads the run and its system. @throws UsageError, StoreError */
+export const loadRecorded = async (stored: FoundRun, changes: Changes = {}): Promise<Recorded> => {
+  const { workloadFile, options = {}, isControl = false, cluster: asked, ...parameters } = changes
+  if (isControl && !('knownBug' in stored))
+    throw new UsageError('--control: only works with a known bug')
+  const source =
+    'knownBug' in stored ? readKnownBug(stored.knownBug, isControl) : readFolder(stored)
+  const { system, userSystem, variables } = source.system
+  const found = await loadSystem({ system, ...defined({ userSystem, variables, workloadFile }) })
+  const { workloadFile: _, expect: __, ...request } = source.specify(found)
+  if (source.system.workloadFile !== undefined && workloadFile === undefined)
     throw new UsageError(
-      `${text}: expected a run (${files.run}) or a finding (${findingFiles.plan})`,
+      `the run has a workload of your own: add --workload ${source.system.workloadFile}`,
     )
-  const { system, schedule, words, machine } = plan
-  const { expect: _, template: __, ...spec } = runSpec.parse(plan)
-  const request = {
-    ...{ ...spec, system, schedule, faults: [] },
-    ...defined({
-      words,
-      machine,
-      variables: run?.variables,
-      cluster: machine ? ('vm' as const) : run?.cluster,
-    }),
-    options: plan.options,
+  const cluster = await chooseCluster(found, request.machine ? 'vm' : request.cluster, () => true)
+  const run = planRun(
+    {
+      ...request,
+      ...defined(parameters),
+      ...found.spec,
+      cluster: await chooseCluster(found, asked ?? cluster, () => true),
+      options: { ...request.options, ...options },
+    },
+    found.catalog,
+  )
+  return {
+    found,
+    run,
+    cluster,
+    isChanged:
+      run.cluster !== cluster || Object.keys({ ...defined(parameters), ...options }).length > 0,
+    ...('folder' in stored && { folder: stored.folder }),
+    ...defined({ anomaly: source.anomaly }),
+    differences: source.findDifferences?.(found) ?? [],
   }
-  return { folder, request, ...defined({ run, anomaly: finding?.violates.anomaly }) }
+}
+
+interface Source {
+  readonly system: SystemSpec
+  readonly anomaly: string | undefined
+  specify(found: ResolvedSystem): RunRequest
+  findDifferences?(found: ResolvedSystem): readonly string[]
+}
+
+const readKnownBug = (bug: KnownBug, isControl: boolean): Source => ({
+  system: { system: bug.system },
+  anomaly: bug.anomaly,
+  specify: () => ({ ...specifyKnownBug(bug, isControl), cluster: 'docker', seed: 1 }),
+})
+
+const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>): Source => {
+  const run = existsSync(join(folder, files.run)) && !planFile ? readRun(folder) : undefined
+  if (run !== undefined)
+    return {
+      system: run,
+      anomaly: readStored(folder).verdict?.anomalies[0]?.type,
+      specify: () => run,
+    }
+  const plan = planFile === undefined ? undefined : readFinding(planFile)
+  if (plan === undefined)
+    throw new UsageError(`${planFile ?? folder}: expected a run (${files.run}) or a finding`)
+  // A finding does not keep the values of variables, but its run in the store does.
+  const { variables } = readStored(folder).run ?? {}
+  return {
+    system: { ...plan, ...defined({ variables }) },
+    anomaly: plan.violates.anomaly,
+    specify: ({ catalog }) => ({ ...specifyFinding(plan, catalog), ...defined({ planFile }) }),
+    findDifferences: ({ catalog }) => findDifferences(plan, catalog),
+  }
 }

@@ -18,9 +18,11 @@ describe('branches', () => {
   const explore = (shows: (atS: number, seed: number) => boolean | undefined) =>
     exploreBranches({
       endS: 8,
-      threads: 2,
       isOver: () => false,
-      play: async (atS, seed) => shows(atS, seed),
+      measure: async (atS, seeds) => {
+        const shown = seeds.flatMap((seed) => shows(atS, seed) ?? [])
+        return { runs: shown.length, violations: shown.filter(Boolean).length }
+      },
     })
 
   // The more branches fail anyway, the more it takes to rule out chance, and the wider the interval gets.
@@ -81,9 +83,12 @@ test('--stop-at takes times and events of the run, and refuses others', () => {
 })
 
 test.each([
-  [['replay', finding], /was not run with --cluster vm/],
+  [['replay', finding, '--branch'], /only works in the deterministic machine/],
+  [['replay', finding, '--control'], /only works with a known bug/],
+  [['replay', 'etcd-watch-goes-bak'], /did you mean "etcd-watch-goes-back"/],
+  [['check', 'valkey-torn-log'], /a known bug has no recorded history/],
   [['replay', finding, '--exec', 'ls'], /only works with --stop-at/],
-  [['replay', finding, '--branch', '--repeat', '2'], /cannot be combined/],
+  [['replay', finding, '--branch', '--runs', '2'], /cannot be combined/],
   [['shrink', './nowhere'], /not a run's folder/],
 ])('%j is refused', async (words, message) => {
   expect(await schism(...words)).toMatchObject({
@@ -92,7 +97,7 @@ test.each([
   })
 })
 
-test('shrink minimizes a run with one run for each candidate', async () => {
+test('shrink minimizes a simulated run', async () => {
   const run =
     'test raft --cluster sim --bug RA4 -w set -f partition --time-limit 4 --rate 30 --seed 1'
   expect((await schism(...run.split(' '))).exitCode).toBe(1)

@@ -1,7 +1,7 @@
 /** Finds the instant that `--stop-at` means in a recorded run. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { durationMs } from '../../results/duration.ts'
+import { parseOption } from '../../checkers/options.ts'
 import { readRun } from '../../results/read-run.ts'
 import { logExcerpt } from '../../results/report/log-excerpt.ts'
 import { files } from '../../results/store.ts'
@@ -18,7 +18,11 @@ export const parseStopAt = (text: string): StopAt => {
   const [wrong] = failuresOf(() => new RegExp(pattern ?? ''))
   if (wrong !== undefined) throw new UsageError(`--stop-at ${text}: ${wrong}`)
   if (pattern !== undefined) return { log: new RegExp(pattern) }
-  const ms = /^0+m?s?$/.test(text) ? 0 : durationMs(text)
+  const time = parseOption(
+    { type: 'duration', unit: 'ms', min: 0, max: 86_400_000, summary: '' },
+    text,
+  )
+  const ms = 'value' in time ? time.value : undefined
   if (ms !== undefined) return { ns: Math.round(ms * 1e6) }
   throw new UsageError(
     `--stop-at ${text}: expected a time such as 8.06s, event:NUMBER or log:PATTERN`,

@@ -92,7 +92,7 @@ test('a stored run notes what its promise allows, and a hunt does not', () => {
     // The history has no phases, so the checkers of the run as a whole would say unknown.
     const own = Object.entries(checkers).filter(([name]) => !name.startsWith('run-'))
     const verdicts = own.map(([name, check]) => [name, check(history, unlimited)])
-    return makeVerdictRecord('run', Object.fromEntries(verdicts), [])
+    return makeVerdictRecord('run', Object.fromEntries(verdicts))
   }
   expect(judge('snapshot-isolation', true)).toMatchObject({
     valid: true,

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../checkers/checker.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
+import { errorsOf } from '../../results/outcome.ts'
 import type { Schedule } from '../../results/schedule.ts'
 import { find, loadCatalog } from '../catalog.ts'
 import type { Call } from '../index.ts'
@@ -11,7 +12,7 @@ import type { StartProgram } from '../plugin/program.ts'
 import type { System } from '../plugin/system.ts'
 import { planRun } from './plan.ts'
 import type { RunRequest } from './request.ts'
-import { simulateRun } from './simulate.ts'
+import { runInMemory } from './simulate.ts'
 
 const builtIn = await loadCatalog()
 const raft = find('system', builtIn.systems, 'raft')
@@ -63,7 +64,8 @@ const judge = async ({ mistake = () => undefined, changes, ...asked }: Setup) =>
   const catalog = { ...builtIn, systems: new Map([['raft', system]]) }
   const request = { system: 'raft', faults: [], options: {}, seed: 1, nodes: 3, timeLimitS: 4 }
   const run = planRun({ ...request, cluster: 'sim', rate: 50, ...asked }, catalog)
-  const { history, problems } = await simulateRun(run, catalog)
+  const { history, verdict } = await runInMemory(run, catalog)
+  const problems = errorsOf(verdict)
   const { checkers } = planWorkload(run, find('workload', catalog.workloads, run.workload))
   const verdicts = Object.values(checkers).map((check) => check(history, unlimited))
   return { objections: [...new Set(verdicts.flatMap(objectionsOf))], verdicts, history, problems }
@@ -102,7 +104,7 @@ test('a program that throws has crashed, and that is no infrastructure problem',
 
 test('a program that throws before the cluster is ready is an infrastructure problem', async () => {
   const { objections, problems } = await judge({ changes: { program: () => refuse } })
-  expect(problems).toEqual([expect.stringContaining('out of order')])
+  expect(problems).toMatchObject([{ message: expect.stringContaining('out of order') }])
   expect(objections).not.toContain('crash')
 })
 

@@ -1,11 +1,12 @@
 /**
- * Turns a user's request into the plan of a run (`run.json`), which determines everything else. The worker that checks
- * the run derives the same workload plan from it.
+ * Turns a request into the record of a run (`run.json`): checks it, fills in what is open, and adds what follows. A
+ * complete specification is a request too, so planning a recorded run again gives the same run under a new id.
  */
 import { randomBytes } from 'node:crypto'
 import { cpus, release } from 'node:os'
+import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { optionsFor, runSpec } from '../../results/run-spec.ts'
+import { parameterValues, type RunParameters } from '../../results/run-parameters.ts'
 import type { Schedule } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
@@ -15,22 +16,34 @@ import { completeOptions, mergeOptions } from '../options.ts'
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { random } from '../random.ts'
-import { checkSchedule } from '../schedule/check.ts'
+import { checkSchedule, formatFirstIssue } from '../schedule/check.ts'
 import { generateSchedule, listNeeds } from '../schedule/generate.ts'
 import { readSchedule } from '../schedule/read.ts'
 import { templateSchedule } from '../schedule/template.ts'
 import { topologyOf } from '../schedule/topology.ts'
 import { version } from '../version.ts'
+import { checkCalls } from './call-shapes.ts'
 import { findClaim, findDefaultWorkload, requireWorkload } from './choose-workload.ts'
-import type { RunRequest, TestRequest } from './request.ts'
+import { formatTestCommand } from './repeat-command.ts'
+import type { RunRequest } from './request.ts'
 
 /** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
 export const SIMULATED_PROGRESS_MS = 4000
 
+const host = {
+  schism: version,
+  node: process.version,
+  kernel: release(),
+  platform: `${process.platform}/${process.arch}`,
+  cpus: String(cpus().length),
+}
+
 /** Plans a run. @throws UsageError for anything unknown or impossible, before anything starts */
 export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
-  const spec = runSpec.parse(asked)
-  const request: TestRequest = { ...asked, ...spec }
+  const parsed = parameterValues.safeParse(asked)
+  if (!parsed.success) throw new UsageError(formatFirstIssue(parsed.error))
+  const request = { ...asked, ...parsed.data }
+  const { userSystem, variables = {}, cluster = 'docker', machine } = request
   const system = find('system', catalog.systems, request.system)
   const workloadName = nameWorkload(
     request.workload ?? findDefaultWorkload(request.system, system, catalog, request),
@@ -55,38 +68,43 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const members = system.members(nodes)
   const topology = topologyOf(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)
+  // A user's workload may put other values into a data type.
+  if (request.planFile !== undefined && workload.file === undefined)
+    checkCalls(request.planFile, schedule.calls ?? [], workload.client)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
   const { progressMs, ...claim } = findClaim(system, workload, request)
   return {
     version: 1,
     id: makeRunId(request.system, workloadName, request.seed),
     startedAt: wallTime().toISOString(),
-    command: formatCommand({ ...request, workload: workload.file ?? workloadName, nodes }),
-    ...(Object.keys(request.variables ?? {}).length === 0 ? {} : { variables: request.variables }),
-    ...(request.words && request.words[0] !== request.system && { words: request.words }),
-    ...(request.cluster === 'vm' && request.machine && { machine: request.machine }),
-    ...spec,
+    command: formatTestCommand({
+      ...withoutObviousCluster(request, system),
+      workload: workload.file ?? workloadName,
+      nodes,
+    }),
     system: request.system,
+    ...defined({ userSystem, workloadFile: workload.file }),
+    ...(Object.keys(variables).length > 0 && { variables }),
+    ...parsed.data,
+    cluster,
+    ...(cluster === 'vm' && machine && { machine }),
     systemVersion: describeVersions(request, system, members, listNeeds(schedule, catalog.faults)),
     options,
     workload: workloadName,
-    ...(workload.client === 'program' && { isProgram: true }),
-    faults: request.faults.length > 0 ? [...request.faults] : faults,
+    faults,
     schedule,
     nodes,
     members: members.map((member) => ({ ...member })),
     claim,
-    ...(request.cluster === 'sim'
-      ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } }
-      : {}),
-    environment: {
-      schism: version,
-      node: process.version,
-      kernel: release(),
-      platform: `${process.platform}/${process.arch}`,
-      cpus: String(cpus().length),
-    },
+    ...(cluster === 'sim' ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } } : {}),
+    environment: host,
   }
+}
+
+/** A command needs `--cluster` only if the system could also run elsewhere by default. */
+const withoutObviousCluster = (request: RunRequest, { program }: System): RunRequest => {
+  const { cluster, ...rest } = request
+  return cluster === 'vm' || program !== undefined ? request : rest
 }
 
 /** The name of a workload that is given by its name or by its file. */
@@ -95,7 +113,7 @@ export const nameWorkload = (given: string, { workloads }: Catalog): string =>
 
 /** The versions with which the nodes start. @throws UsageError if a fault would replace the user's image */
 const describeVersions = (
-  { image, systemVersion }: TestRequest,
+  { image, systemVersion }: RunRequest,
   system: System,
   members: Topology['members'],
   needs: ReturnType<typeof listNeeds>,
@@ -109,14 +127,20 @@ const describeVersions = (
   return formatVersions(members, (name) => (imageOf(name) ? UNKNOWN_VERSION : versionOf(name)))
 }
 
-const makeSchedule = (request: TestRequest, catalog: Catalog, topology: Topology): Schedule => {
+const makeSchedule = (
+  request: RunRequest & RunParameters,
+  catalog: Catalog,
+  topology: Topology,
+): Schedule => {
   const { planFile, template, quietTimeS = 0 } = request
+  if (request.schedule !== undefined) {
+    const context = { faults: catalog.faults, topology, timeLimitS: request.timeLimitS }
+    return checkSchedule('the schedule', request.schedule, context)
+  }
   const timeLimitS = request.timeLimitS - quietTimeS
   if (timeLimitS <= 0)
     throw new UsageError(`quiet time ${quietTimeS} s: must be less than the time limit`)
   const context = { faults: catalog.faults, topology, timeLimitS }
-  if (request.schedule !== undefined)
-    return checkSchedule('the schedule', request.schedule, context)
   if (planFile !== undefined) return readSchedule(planFile, request.system, context)
   const chance = random(request.seed).fork('nemesis')
   if (template !== undefined)
@@ -145,29 +169,3 @@ const makeRunId = (system: string, workload: string, seed: number): string => {
     .replaceAll(/[-:]|\..*/g, '')
   return `${time}-${system}-${workload}-${seed}-${randomBytes(2).toString('hex')}`
 }
-
-/** The command that repeats the run, with every default spelled out. */
-const formatCommand = (request: TestRequest): string => {
-  const { system, words = [system], variables = {}, planFile, options } = request
-  const parts: readonly (readonly string[])[] = [
-    ...(planFile === undefined ? [] : [['--plan', planFile]]),
-    ...optionsFor(request),
-    // Faults with commands are injected by default.
-    ...(words.includes('--fault-command') &&
-    request.faults.length === 0 &&
-    (planFile ?? request.schedule) === undefined
-      ? [['--faults', 'none']]
-      : []),
-    ...Object.entries(options).map(([name, value]) => ['--option', `${name}=${value}`]),
-  ]
-  return [
-    // Shells refuse to set these variables and keep their own values, so `env` must set them.
-    ...(Object.keys(variables).some((name) => /^(E?UID|PPID)$/.test(name)) ? ['env'] : []),
-    ...Object.entries(variables).map(([name, value]) => `${name}=${quoteForShell(value)}`),
-    'npx schism test',
-    ...[...words, ...parts.flat()].map(quoteForShell),
-  ].join(' ')
-}
-
-const quoteForShell = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`

@@ -4,111 +4,86 @@
  */
 
 import { randomInt } from 'node:crypto'
-import { join } from 'node:path'
-import type { z } from 'zod'
 import { describeDefault } from '../../checkers/options.ts'
-import { type FindingPlan, findingFiles, findingPlan } from '../../results/finding.ts'
-import type { MachinePlan } from '../../results/machine.ts'
-import { type RunSpec, runSpec, withCurrentNames } from '../../results/run-spec.ts'
-import type { Schedule } from '../../results/schedule.ts'
+import { defined } from '../../results/defined.ts'
+import { type FindingPlan, findingPlan, findingSpec } from '../../results/finding.ts'
+import type { RunSpec, SystemSpec } from '../../results/run.ts'
+import { type ClusterName, LARGEST_SEED, type RunParameters } from '../../results/run-parameters.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import type { OptionTexts } from '../plugin/options.ts'
 import { formatFirstIssue } from '../schedule/check.ts'
 import { readJson } from '../schedule/read.ts'
 import { version } from '../version.ts'
+import { backends } from './backends.ts'
 
-/** All parameters that determine a run, apart from the catalog. */
-export interface TestRequest extends RunSpec {
+/** A specification in which everything is optional that has a default or follows from the seed. */
+export interface RunRequest extends Partial<RunSpec> {
   readonly system: string
-  /** The system as written on the command line; absent: its name. */
-  readonly words?: readonly string[]
-  /** Environment variables that the system's compose file uses. */
-  readonly variables?: Readonly<Record<string, string>>
-  /** Options of the system and the workload. */
-  readonly options: OptionTexts
+  readonly seed: number
+  readonly options: RunSpec['options']
   /** File with the schedule: a finding or the executed schedule of another run. */
   readonly planFile?: string
-  readonly schedule?: Schedule
-  readonly machine?: MachinePlan
 }
 
-/** A request in which parameters with defaults are optional. */
-export type RunRequest = Omit<TestRequest, keyof RunSpec> & z.input<typeof runSpec>
-
 export interface RequestInput {
-  readonly system: Pick<TestRequest, 'words' | 'variables'> & {
-    readonly name: string
+  readonly system: {
+    readonly spec: SystemSpec
     readonly catalog: Catalog
-    readonly cluster?: { defaults?(given: Partial<RunSpec>): Partial<RunSpec> }
+    readonly cluster?: { defaults?(given: Partial<RunParameters>): Partial<RunParameters> }
   }
+  readonly cluster: ClusterName
   /** Parameters from the user. */
-  readonly parameters: Partial<RunSpec>
+  readonly parameters: Partial<RunParameters>
   /** Seed if neither the user nor a finding sets one; absent: a random one. */
   readonly seed?: number
-  readonly options: OptionTexts
+  readonly options: RunSpec['options']
   readonly planFile?: string | undefined
   /** Called with each difference between now and the time when the finding was saved, one line each. */
   readonly warn: (line: string) => void
 }
 
-/** The deterministic machine has one slow processor, and the host needs several seconds for each of its seconds. */
-const MACHINE_DEFAULTS = { rate: 40, timeLimitS: 10 }
-
 /** @throws UsageError if the plan is for another system, or if there is more than one schedule */
-export const makeRequest = ({
-  system,
-  parameters,
-  options,
-  planFile,
-  warn,
-  seed,
-}: RequestInput): TestRequest => {
-  const { name, catalog, words, variables } = system
-  const schedules = Object.entries({
-    plan: planFile,
-    template: parameters.template,
-    faults: parameters.faults,
-  })
-  const [one, other] = schedules.flatMap(([key, value]) => (value === undefined ? [] : [key]))
-  if (other !== undefined)
-    throw new UsageError(`${one} and ${other} cannot be combined: choose one`)
+export const makeRequest = (input: RequestInput): RunRequest => {
+  const { system, cluster, parameters, options, planFile, warn, seed } = input
+  const { spec, catalog } = system
+  const schedule = nameSchedule(planFile, parameters)
   const finding = planFile === undefined ? undefined : readFinding(planFile)
-  if (finding !== undefined && finding.system !== name)
-    throw new UsageError(`${planFile}: made for the system ${finding.system}, not for ${name}`)
+  if (finding !== undefined && finding.system !== spec.system)
+    throw new UsageError(
+      `${planFile}: made for the system ${finding.system}, not for ${spec.system}`,
+    )
   for (const line of finding === undefined ? [] : findDifferences(finding, catalog))
     warn(`${planFile}: ${line}`)
+  const { schedule: _, ...replayed } = finding ? specifyFinding(finding, catalog) : { schedule: [] }
   return {
-    ...runSpec.parse({
-      seed: seed ?? randomInt(2 ** 31 - 1),
-      ...system.cluster?.defaults?.(parameters),
-      ...(parameters.cluster === 'vm' && MACHINE_DEFAULTS),
-      ...(one !== undefined && { faults: [] }),
-      ...finding,
-      ...(finding?.machine && { cluster: 'vm' }),
-      ...parameters,
-    }),
-    ...(finding?.machine && { machine: finding.machine }),
-    system: name,
-    options: { ...(finding === undefined ? {} : selectKnownOptions(finding, catalog)), ...options },
-    ...(words === undefined ? {} : { words }),
-    ...(variables === undefined ? {} : { variables }),
-    ...(planFile === undefined ? {} : { planFile }),
+    seed: seed ?? randomInt(LARGEST_SEED),
+    ...system.cluster?.defaults?.(parameters),
+    ...backends[cluster].defaults,
+    ...(schedule !== undefined && { faults: [] }),
+    ...replayed,
+    ...parameters,
+    ...spec,
+    cluster,
+    options: { ...(finding && selectKnownOptions(finding, catalog)), ...options },
+    ...defined({ planFile }),
   }
 }
 
-/** The request that replays a stored finding. */
-export const makeReplayRequest = (
-  { folder, plan }: { readonly folder: string; readonly plan: FindingPlan },
-  catalog: Catalog,
-): TestRequest =>
-  makeRequest({
-    system: { name: plan.system, catalog },
-    parameters: {},
-    options: {},
-    planFile: join(folder, findingFiles.plan),
-    warn: () => {},
-  })
+/** Which of the three ways to make a schedule the user chose, if any. @throws UsageError for more than one */
+export const nameSchedule = (
+  plan: string | undefined,
+  { template, faults }: Partial<RunParameters>,
+): string | undefined => {
+  const [one, other] = Object.keys(defined({ plan, template, faults }))
+  if (other === undefined) return one
+  throw new UsageError(`${one} and ${other} cannot be combined: choose one`)
+}
+
+/** The run of a finding, without the code that it names: the caller decides which system to load. */
+export const specifyFinding = (plan: FindingPlan, catalog: Catalog): RunRequest => {
+  const { userSystem: _, workloadFile: __, ...spec } = findingSpec.parse(plan)
+  return { ...spec, options: selectKnownOptions(plan, catalog) }
+}
 
 /**
  * Reads a finding; undefined if the file is a plan of another kind. @throws UsageError naming the file and the place
@@ -116,7 +91,7 @@ export const makeReplayRequest = (
 export const readFinding = (file: string): FindingPlan | undefined => {
   const found = readJson(file)
   if (typeof found !== 'object' || found === null || !('violates' in found)) return undefined
-  const result = findingPlan.safeParse(withCurrentNames(found))
+  const result = findingPlan.safeParse(found)
   if (!result.success) throw new UsageError(`${file}: ${formatFirstIssue(result.error)}`)
   return result.data
 }
@@ -140,7 +115,7 @@ export const findDifferences = (plan: FindingPlan, catalog: Catalog): readonly s
 }
 
 /** The options of a finding that still exist. */
-export const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): OptionTexts => {
+const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): RunSpec['options'] => {
   const known = findOptions(plan, catalog)
   return Object.fromEntries(
     Object.entries(plan.options).filter(([name]) => Object.hasOwn(known, name)),

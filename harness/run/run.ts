@@ -4,23 +4,32 @@
  * the verdict and never replace it.
  */
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { RunRecord, VerdictRecord } from '../../results/run.ts'
-import { EXECUTED } from '../../results/schedule.ts'
-import { createRunFolder, files, HistoryLog, writeRun, writeWhole } from '../../results/store.ts'
+import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
+import type { RunRecord } from '../../results/run.ts'
+import { EXECUTED, type ExecutedSchedule } from '../../results/schedule.ts'
+import {
+  createRunFolder,
+  files,
+  HistoryLog,
+  writeRun,
+  writeVerdict,
+  writeWhole,
+} from '../../results/store.ts'
 import type { Catalog } from '../catalog.ts'
+import { classifyError } from '../classify-error.ts'
 import type { Environment } from '../cluster/cluster.ts'
-import { messageOf } from '../errors.ts'
+import { failuresOf } from '../errors.ts'
 import type { ReportMode } from '../judge/input.ts'
-import { judgeRun } from '../judge/judge.ts'
-import type { Budget } from '../judge/limits.ts'
-import { withProblems } from '../judge/record.ts'
-import type { ReportText } from '../judge/report.ts'
+import { judgeRun, type Reported } from '../judge/judge.ts'
+import type { CheckLimits } from '../judge/limits.ts'
+import { withReasons } from '../judge/record.ts'
 import type { Progress } from './progress.ts'
 import { type RunContext, TestRun } from './test-run.ts'
 
 /** Executes the phases of a run, here or elsewhere. */
-export type RunExecutor = Pick<
+export type RunPhases = Pick<
   TestRun,
   'run' | 'executeAndHeal' | 'warn' | 'close' | 'executedSchedule' | 'saveLogs' | 'removeCluster'
 >
@@ -30,7 +39,7 @@ export type RemoteContext = Omit<RunContext, 'environment'>
 /** A place where not only the cluster runs, but also the clients and the nemesis. */
 export interface RemoteEnvironment {
   readonly origin?: undefined
-  createExecutor(context: RemoteContext): RunExecutor
+  createPhases(context: RemoteContext): RunPhases
 }
 
 export interface RunOptions {
@@ -39,68 +48,75 @@ export interface RunOptions {
   readonly environment: Environment | RemoteEnvironment
   /** Folder of all runs. */
   readonly store: string
-  readonly budget: Budget
-  /** Default: with a report. */
-  readonly reportMode?: ReportMode
+  readonly limits: CheckLimits
+  readonly reportMode: ReportMode
+  readonly withActivity: boolean
   readonly progress: Progress
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
 }
 
-export interface RunResult {
+export interface StoredResult extends Reported {
   readonly folder: string
   readonly run: RunRecord
-  readonly verdict: VerdictRecord
-  readonly reportText: ReportText
+  readonly executed: ExecutedSchedule
 }
 
-/** Runs a test. Never throws because of the cluster or the tested system. */
-export const runTest = async (asked: RunOptions): Promise<RunResult> => {
+/**
+ * Executes a run in a new folder of the store. Never throws because of the cluster or the tested system.
+ * @throws StoreError if the folder cannot be made
+ */
+export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
   const options = { ...asked, run: withClockOrigin(asked) }
-  const { store, progress, reportMode = 'report' } = options
+  const { store, progress, limits, reportMode, withActivity, signal } = options
   const folder = createRunFolder(store, options.run.id)
   writeRun(folder, options.run)
   const testRun = createTestRun(folder, options)
-  const problems: string[] = []
-  const handleProblem = (problem: string): void => {
-    problems.push(problem)
-    testRun.warn(problem)
+  const reasons: Reason[] = []
+  const handleProblem = (reason: Reason): void => {
+    reasons.push(reason)
+    testRun.warn(reason.message)
   }
-  const attempt = async (work: () => Promise<unknown>): Promise<void> => {
-    await work().catch((error: unknown) => handleProblem(messageOf(error)))
+  const attempt = async (work: () => unknown): Promise<void> => {
+    try {
+      await work()
+    } catch (error) {
+      handleProblem(classifyError(error, 'infrastructure'))
+    }
   }
   progress.start()
   await testRun.executeAndHeal(handleProblem)
-  testRun.close()
-  await attempt(async () => {
-    writeWhole(folder, EXECUTED, `${JSON.stringify(testRun.executedSchedule(), null, 2)}\n`)
-  })
+  if (signal.aborted) reasons.unshift(INTERRUPTION)
+  await attempt(() => testRun.close())
+  const executed = testRun.executedSchedule()
+  await attempt(() => writeWhole(folder, EXECUTED, `${JSON.stringify(executed, null, 2)}\n`))
   progress.printLine('checking the history')
   // Before the verdict, which quotes the nodes' logs.
   await attempt(() => testRun.saveLogs(join(folder, files.logs)))
-  const known = [...problems]
-  const [judged] = await Promise.allSettled([
-    judgeRun({ path: folder, problems: known }, options.budget, reportMode),
+  const known = reasons.splice(0)
+  const [checked] = await Promise.allSettled([
+    judgeRun({ path: folder, reasons: known, withActivity }, limits, reportMode),
     attempt(() => testRun.removeCluster()),
   ])
   progress.stop()
-  if (judged.status === 'rejected') throw judged.reason
-  const { signal } = options
-  // Rare: containers could not be removed, or the user interrupted the run. The report must mention it, so check again.
-  if (problems.length > known.length || signal.aborted) {
-    const settled = withProblems(judged.value.verdict, problems)
-    const verdict = signal.aborted ? { ...settled, outcome: 'interrupted' as const } : settled
-    const { reportText } = await judgeRun({ path: folder, verdict }, options.budget, reportMode)
-    return { folder, run: testRun.run, verdict, reportText }
+  if (checked.status === 'rejected') throw checked.reason
+  let judged = checked.value
+  // Rare: the containers could not be removed. The report must mention it.
+  if (reasons.length > 0) {
+    const verdict = withReasons(judged.verdict, reasons)
+    judged = await judgeRun({ path: folder, verdict, withActivity }, limits, reportMode)
   }
-  return { folder, run: testRun.run, ...judged.value }
+  // A thread that exceeded its limits has written nothing.
+  if (!existsSync(join(folder, files.verdict)))
+    failuresOf(() => writeVerdict(folder, judged.verdict))
+  return { ...judged, folder, run: testRun.run, executed }
 }
 
 /** Adds the wall-clock time at which the history starts, to align logs with it. */
 const withClockOrigin = ({ run, environment: { origin } }: RunOptions): RunRecord =>
   origin === undefined ? run : { ...run, clockOrigin: origin.toISOString() }
 
-const createTestRun = (folder: string, options: RunOptions): RunExecutor => {
+const createTestRun = (folder: string, options: RunOptions): RunPhases => {
   const { run, catalog, environment, progress, signal } = options
   const context: RemoteContext = {
     run,
@@ -111,7 +127,7 @@ const createTestRun = (folder: string, options: RunOptions): RunExecutor => {
     printLine: (line) => progress.printLine(line),
     signal,
   }
-  return 'createExecutor' in environment
-    ? environment.createExecutor(context)
+  return 'createPhases' in environment
+    ? environment.createPhases(context)
     : new TestRun({ ...context, environment })
 }

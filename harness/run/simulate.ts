@@ -3,19 +3,23 @@
  * record. Nothing is written to disk, which allows thousands of runs a minute.
  */
 import { History, type HistoryEvent } from '../../checkers/history/history.ts'
-import type { RunRecord } from '../../results/run.ts'
+import type { Reason } from '../../results/outcome.ts'
+import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
-import type { Catalog } from '../catalog.ts'
+import { type Catalog, find } from '../catalog.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
+import { type CheckLimits, DEFAULT_CHECK_LIMITS, startLimits } from '../judge/limits.ts'
+import { planWorkload } from '../judge/plan-workload.ts'
+import { judgeHistory, withReasons } from '../judge/record.ts'
+import { Situations } from '../judge/situations.ts'
 import type { EventLog } from '../recorder.ts'
-import { Situations } from './situations.ts'
 import { TestRun } from './test-run.ts'
 
 export interface SimulatedRun {
+  readonly run: RunRecord
   readonly history: History
+  readonly verdict: VerdictRecord
   readonly executed: ExecutedSchedule
-  /** Infrastructure problems: a fault without effect, a program that threw an error. */
-  readonly problems: readonly string[]
   /** Simulated time, s. */
   readonly simulatedS: number
   /** Number of simulated events: delivered messages, timers, completed syncs. */
@@ -35,12 +39,16 @@ class MemoryLog implements EventLog {
   close(): void {}
 }
 
-/** Simulates a run. Never throws because of the tested system. */
-export const simulateRun = async (run: RunRecord, catalog: Catalog): Promise<SimulatedRun> => {
+/** Simulates a run and checks its history. Never throws because of the tested system. */
+export const runInMemory = async (
+  run: RunRecord,
+  catalog: Catalog,
+  limits: CheckLimits = DEFAULT_CHECK_LIMITS,
+): Promise<SimulatedRun> => {
   const situations = new Situations()
   const environment = simulatedEnvironment(run, ({ body }) => situations.recordMessage(body.type))
   const log = new MemoryLog()
-  const problems: string[] = []
+  const problems: Reason[] = []
   // Never aborted. Each run needs its own signal, because a signal keeps references to all its listeners.
   const { signal } = new AbortController()
   const testRun = new TestRun({
@@ -56,10 +64,13 @@ export const simulateRun = async (run: RunRecord, catalog: Catalog): Promise<Sim
   await testRun.executeAndHeal((problem) => problems.push(problem))
   await environment.drive(testRun.removeCluster())
   testRun.close()
+  const history = History.from(log.events)
+  const { checkers } = planWorkload(run, find('workload', catalog.workloads, run.workload))
   return {
-    history: History.from(log.events),
+    run,
+    history,
+    verdict: withReasons(judgeHistory(run.id, history, checkers, startLimits(limits)), problems),
     executed: testRun.executedSchedule(),
-    problems,
     simulatedS: environment.clock.now() / 1e9,
     steps: environment.clock.steps,
     situations: situations.list(),

@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../../checkers/history/history.ts'
 import { loadCatalog } from '../catalog.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { planRun } from './plan.ts'
-import { simulateRun } from './simulate.ts'
+import { runInMemory } from './simulate.ts'
 import { TestRun } from './test-run.ts'
 
 const catalog = await loadCatalog()
@@ -21,7 +21,7 @@ const readers = async (workload: string) => {
     },
     catalog,
   )
-  const events = [...(await simulateRun(run, catalog)).history]
+  const events = [...(await runInMemory(run, catalog)).history]
   const end = events.findIndex(
     ({ value }) => JSON.stringify(value) === '{"kind":"phase","phase":"final"}',
   )

@@ -5,10 +5,12 @@
 
 import type { Call, HistoryEvent, Key } from '../../checkers/history/history.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
+import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { placeClient } from '../../results/run-spec.ts'
+import { placeClient } from '../../results/run-parameters.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
+import { classifyError } from '../classify-error.ts'
 import type { Clock } from '../clock.ts'
 import type { Environment, NodeWatch, RunningCluster } from '../cluster/cluster.ts'
 import { EventStorm } from '../cluster/sim/scheduler.ts'
@@ -113,7 +115,7 @@ export class TestRun {
   }
 
   /** Executes the run and heals all faults. @param onProblem is told what went wrong with the infrastructure */
-  async executeAndHeal(onProblem: (problem: string) => void): Promise<void> {
+  async executeAndHeal(onProblem: (problem: Reason) => void): Promise<void> {
     const { environment } = this.options
     const finish = async () => this.cluster?.finish?.((one) => this.recorder.recordObservation(one))
     const reported = new Set<unknown>()
@@ -127,7 +129,7 @@ export class TestRun {
           this.recorder.recordObservation({ kind: 'storm', events, withinMs })
           return
         }
-        if (!reported.has(error)) onProblem(messageOf(error))
+        if (!reported.has(error)) onProblem(classifyError(error, 'infrastructure'))
         reported.add(error)
       }
   }

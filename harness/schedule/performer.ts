@@ -175,7 +175,10 @@ export class Performer {
     }
     this.recordEnd(active, begun, undone ?? clock.now(), evidence)
     if (!evidence.held)
-      throw new EnvironmentError(`${this.formatName(number)} did not heal: ${evidence.summary}`)
+      throw new EnvironmentError(
+        `${this.formatName(number)} did not heal: ${evidence.summary}`,
+        'fault-not-healed',
+      )
   }
 
   /** Records that another episode has replaced this one. The new episode's evidence also shows the end of this one. */
@@ -294,7 +297,10 @@ export const healAll = async (
     [...faults].map(([name, fault]) =>
       withDeadline(clock, 'heal', () => fault.heal(cluster), fault.deadlineMs?.(cluster)).catch(
         (error: unknown) => {
-          throw new EnvironmentError(`fault ${name} did not heal: ${messageOf(error)}`)
+          throw new EnvironmentError(
+            `fault ${name} did not heal: ${messageOf(error)}`,
+            'fault-not-healed',
+          )
         },
       ),
     ),

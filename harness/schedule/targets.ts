@@ -3,7 +3,9 @@
  * leader is unknown before the run. Random choices use the episode's own random stream, so that the same seed chooses
  * the same nodes.
  */
+
 import { z } from 'zod'
+import type { Json } from '../../checkers/shared/fault-events.ts'
 import { EnvironmentError } from '../errors.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Member } from '../plugin/members.ts'
@@ -192,4 +194,14 @@ export const maxTargetCount = (
   const meant = typeof wanted === 'object' && 'role' in wanted ? wanted : { role: String(wanted) }
   const having = own.filter((member) => member.role === meant.role).length
   return Math.min(having, countTargets[('pick' in meant && meant.pick) || 'all'](having))
+}
+
+/** The same plan for other nodes, if it names any. */
+export const aimAt = (plan: Json, victim: Json): Json => {
+  if (typeof plan !== 'object' || plan === null) return plan
+  if ('targets' in plan) return { ...plan, targets: victim }
+  const { links } = plan as { readonly links?: Json }
+  return typeof links === 'object' && links !== null && 'of' in links
+    ? { ...plan, links: { ...links, of: victim } }
+    : plan
 }

@@ -1,4 +1,5 @@
 /** BullMQ's own dashboard, Bull Board, for the queues of all sessions that run. It is read-only. */
+
 import type { RequestListener } from 'node:http'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
@@ -6,8 +7,9 @@ import board from '#vendor/bull-board'
 import adapter from '#vendor/bull-board-adapter'
 import express from '#vendor/bull-board-express'
 import { succeeds } from '../promises.ts'
-import { clusterWords, nameQueue } from '../queue/protocol.ts'
+import { nameQueue } from '../queue/protocol.ts'
 import { connect, openQueue, sessionsIn } from '../queue/redis.ts'
+import { backends } from '../run/backends.ts'
 
 const PATH = '/queue'
 
@@ -34,7 +36,7 @@ export const openDashboard = async (address: string) => {
         current.add(name)
         if (shown.has(name)) continue
         shown.set(name, openQueue(redis, id, cluster))
-        const displayName = `${title}: ${clusterWords[cluster]}`
+        const displayName = `${title}: ${backends[cluster].label}`
         addQueue(new adapter.BullMQAdapter(shown.get(name)!, { readOnlyMode: true, displayName }))
       }
     for (const [name, queue] of shown)

@@ -62,7 +62,7 @@ beforeAll(async () => {
   served = await serve({
     ...{ store, host: '127.0.0.1', port: 0, changes: 'allowed' },
     index: new RunIndex(store),
-    budget: { budgetMs: 60_000, memoryBytes: 1e9 },
+    budget: { timeoutMs: 60_000, memoryBytes: 1e9 },
     failed: (error) => {
       throw error
     },

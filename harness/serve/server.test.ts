@@ -59,7 +59,7 @@ const start = async (change: Partial<ServeOptions> = {}): Promise<Served> => {
   const one = await serve({
     ...{ store, host: '127.0.0.1', port: 0, changes: 'refused' },
     index: new RunIndex(store),
-    budget: { budgetMs: 60_000, memoryBytes: 1e9 },
+    budget: { timeoutMs: 60_000, memoryBytes: 1e9 },
     failed: (error) => {
       throw error
     },

@@ -15,7 +15,7 @@ import { pageFiles } from '../../results/report/page-files.ts'
 import { files, writeWhole } from '../../results/store.ts'
 import { monotonicMs } from '../clock.ts'
 import { messageOf } from '../errors.ts'
-import type { Budget } from '../judge/limits.ts'
+import type { CheckLimits } from '../judge/limits.ts'
 import { JudgePool } from '../judge/pool.ts'
 import { workerPool } from '../worker-pool.ts'
 import { type Answer, failure, json } from './answer.ts'
@@ -30,7 +30,7 @@ export interface SiteOptions {
   readonly index: RunIndex
   /** Whether runs may be checked again, which writes their verdicts and reports. */
   readonly changes: 'allowed' | 'refused'
-  readonly budget: Budget
+  readonly budget: CheckLimits
   /** Answers the requests below `/queue`; absent without `--queue`. */
   readonly dashboard?: RequestListener | undefined
 }

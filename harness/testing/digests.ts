@@ -5,7 +5,8 @@
 import { createHash } from 'node:crypto'
 import { pathToFileURL } from 'node:url'
 import { loadCatalog } from '../catalog.ts'
-import { drawTrial, playTrial } from '../hunt/trial.ts'
+import { drawRun } from '../hunt/draw.ts'
+import { runInMemory } from '../run/simulate.ts'
 
 /** How long a run is, simulated s: faults come and go, and 200 of them take seconds. */
 const TIME_LIMIT_S = 2
@@ -23,9 +24,9 @@ export const digestsOf = async (
   const digests: Record<number, string> = {}
   for (let seed = from; seed <= to; seed += step) {
     const system = systems[seed % systems.length]!
-    const target = { system, options: {}, timeLimitS: TIME_LIMIT_S }
-    const { simulated, verdicts } = await playTrial(drawTrial(target, seed, catalog), catalog)
-    const text = JSON.stringify([[...simulated.history], simulated.executed.executed, verdicts])
+    const hunt = { system, cluster: 'sim', options: {}, timeLimitS: TIME_LIMIT_S } as const
+    const { history, executed, verdict } = await runInMemory(drawRun(hunt, seed, catalog), catalog)
+    const text = JSON.stringify([[...history], executed.executed, { ...verdict, input: '' }])
     digests[seed] = `${system} ${createHash('sha256').update(text).digest('hex')}`
   }
   return digests

@@ -1,6 +1,7 @@
 // A Maelstrom node for the workload lin-kv: node lin-kv-node.mjs [MODE]. It is correct only as the single node.
 //
 //   correct        (default) a linearizable store that keeps its data in memory
+//   never-start    ends before it has read anything
 //   lose-writes    acknowledges every write, and forgets every third
 //   refuse         answers every request with "temporarily unavailable"
 //   die            serves 20 requests, and refuses all later ones
@@ -16,6 +17,8 @@ import { createInterface } from 'node:readline'
 
 const [argument = 'correct'] = process.argv.slice(2)
 const mode = argument.startsWith('@') ? readFileSync(argument.slice(1), 'utf8').trim() : argument
+
+if (mode === 'never-start') process.exit(3)
 
 const HEALTHY_REQUESTS = 20
 const errors = { unavailable: 11, missingKey: 20, otherValue: 22 }

@@ -1,37 +1,57 @@
-/** For tests of reference systems: what a hunt draws and plays, with the real plug-ins. */
+/** For tests of reference systems and of the minimizer: the runs that a hunt draws, with the real plug-ins. */
 import type { RunRecord } from '../../results/run.ts'
-import { loadCatalog } from '../catalog.ts'
-import { summarizeTrial } from '../hunt/summary.ts'
-import { drawTrial, type HuntTarget, playTrial, type Trial } from '../hunt/trial.ts'
+import { type Catalog, loadCatalog } from '../catalog.ts'
+import { drawRun as drawFromHunt, type Hunt } from '../hunt/draw.ts'
+import { measureActivity } from '../judge/activity.ts'
+import { findViolation } from '../minimize/violation.ts'
 import type { OptionTexts } from '../plugin/options.ts'
+import { runInMemory } from '../run/simulate.ts'
 
-const catalog = await loadCatalog()
+const builtIn = await loadCatalog()
 
-/** Hunt targets of one system, in runs of so many simulated seconds. */
+/** Simulated hunts of one system, in runs of so many simulated seconds. */
 export const targetsOf =
   (system: string, timeLimitS: number) =>
-  (options: OptionTexts, focus: Partial<HuntTarget> = {}): HuntTarget => ({
-    ...{ system, options, timeLimitS },
+  (options: OptionTexts, focus: Partial<Hunt> = {}): Hunt => ({
+    system,
+    cluster: 'sim',
+    options,
+    timeLimitS,
     ...focus,
   })
 
 /** What a hunt draws from a seed. */
-export const drawRun = (target: HuntTarget, seed: number): RunRecord =>
-  drawTrial(target, seed, catalog)
+export const drawRun = (hunt: Hunt, seed: number): RunRecord => drawFromHunt(hunt, seed, builtIn)
 
-/** A run, played in the simulation and judged. */
-export const playRun = (run: RunRecord): Promise<Trial> => playTrial(run, catalog)
+/** Simulates a run in this process, so that a test can look at its history and use its own catalog. */
+export const playRun = async (run: RunRecord, catalog: Catalog = builtIn) => {
+  const simulated = await runInMemory(run, catalog)
+  const { verdict, history, situations } = simulated
+  const proofs = verdict.anomalies.map(({ checker, ...anomaly }) => ({ checker, anomaly }))
+  const activity = measureActivity(simulated, history, situations)
+  return {
+    simulated,
+    verdict,
+    outcome: verdict.outcome,
+    verdicts: verdict.checkers,
+    proofs,
+    proof: proofs[0],
+    activity,
+    /** The violation with this anomaly, or with any, as the minimizer needs it. */
+    findViolation: (type?: string) => findViolation({ ...simulated, activity, tookMs: 0 }, type),
+  }
+}
 
-/** One trial of a hunt. */
-export const playSeed = (target: HuntTarget, seed: number): Promise<Trial> =>
-  playRun(drawRun(target, seed))
+/** One run of a hunt. */
+export const playSeed = (hunt: Hunt, seed: number) => playRun(drawRun(hunt, seed))
 
-/** Why runs from seeds 1 to `seeds` are not valid, a line for each: a run that failed or showed nothing is none. */
-export const complaints = async (target: HuntTarget, seeds: number): Promise<readonly string[]> => {
+/** Why runs from seeds 1 to `seeds` are not valid, a line for each. */
+export const complaints = async (hunt: Hunt, seeds: number): Promise<readonly string[]> => {
   const lines: string[] = []
   for (let seed = 1; seed <= seeds; seed++) {
-    const { outcome, says } = summarizeTrial(await playSeed(target, seed))
-    if (outcome !== 'valid') lines.push(`seed ${seed}: ${outcome}: ${says}`)
+    const { outcome, anomalies, reasons } = (await playSeed(hunt, seed)).verdict
+    if (outcome !== 'valid')
+      lines.push(`seed ${seed}: ${outcome}: ${anomalies[0]?.summary ?? reasons[0]!.message}`)
   }
   return lines
 }

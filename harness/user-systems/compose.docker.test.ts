@@ -70,7 +70,10 @@ describe('services of a compose file in containers', () => {
       'password.txt': 'secret',
     }))
       writeFileSync(join(folder, name), text)
-    const { name, system } = await resolveSystem(
+    const {
+      spec: { system: name },
+      system,
+    } = await resolveSystem(
       { compose: ['docker-compose.yml'], services: ['node'], client: 'http' },
       { catalog: await loadCatalog(), folder },
     )

@@ -56,7 +56,9 @@ export const hostsSystem = (given: HostsSystem, catalog: Catalog) => {
   }
   const faults = commandFaults(given)
   const cluster: OwnCluster = {
-    ...{ abilities: [], usualAbilities: [] },
+    name: 'hosts',
+    abilities: [],
+    usualAbilities: [],
     defaults: () => ({ faults: [...faults.keys()] }),
     createEnvironment: () =>
       realEnvironment({ up: async (request) => connect(request, nodes, protocol, targetOf) }),

@@ -4,6 +4,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
+import { errorsOf } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { commandIn } from '../testing/command.ts'
 import { Loopback } from '../testing/loopback.ts'
@@ -24,8 +25,8 @@ const readVerdict = (): VerdictRecord =>
 
 /** On a starved host a silent system rightly gets no verdict. */
 const expectNoProgress = (exitCode: number): void => {
-  const { anomalies, reason } = readVerdict()
-  if (exitCode === 2) expect(reason).toContain('the host was starved')
+  const { anomalies, reasons } = readVerdict()
+  if (exitCode === 2) expect(reasons.map(({ code }) => code)).toContain('starved-host')
   else expect([exitCode, anomalies[0]?.type]).toEqual([1, 'no-progress'])
 }
 
@@ -41,8 +42,8 @@ test.each([
   'a program in the mode %s exits with %i, also when it is checked again',
   async (mode, code, type) => {
     expect((await runProgram(mode)).exitCode).toBe(code)
-    const { anomalies, problems } = readVerdict()
-    expect([anomalies[0]?.type, problems]).toEqual([type, []])
+    const verdict = readVerdict()
+    expect([verdict.anomalies[0]?.type, errorsOf(verdict)]).toEqual([type, []])
     expect((await schism('check', latest)).exitCode).toBe(code)
   },
 )

@@ -1,16 +1,17 @@
 /** What systems share that run neither in containers nor in the simulation: programs, and hosts that already run. */
 import type { RunRecord } from '../../results/run.ts'
-import type { RunSpec } from '../../results/run-spec.ts'
+import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Environment } from '../cluster/cluster.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { System } from '../plugin/system.ts'
 
 export interface OwnCluster {
+  readonly name: 'programs' | 'hosts'
   /** What a hunt may use unless the user names the faults. */
   readonly usualAbilities: readonly Ability[]
   readonly abilities: readonly Ability[]
   /** Defaults for the parameters of a run. */
-  defaults?(given: Partial<RunSpec>): Partial<RunSpec>
+  defaults?(given: Partial<RunParameters>): Partial<RunParameters>
   createEnvironment(run: RunRecord): Environment
 }
 

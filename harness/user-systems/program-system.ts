@@ -44,6 +44,7 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
     claims: () => ({ program: workload.claim }),
   }
   const cluster: OwnCluster = {
+    name: 'programs',
     abilities: processAbilities,
     // Most programs keep nothing on disk, and Maelstrom delivers no message twice.
     usualAbilities: processAbilities.filter((one) => one !== 'processes' && one !== 'duplicate'),

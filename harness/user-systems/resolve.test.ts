@@ -7,11 +7,12 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
+import type { UserSystem } from '../../results/user-system.ts'
 import { loadCatalog } from '../catalog.ts'
 import type { ClientContext } from '../plugin/client.ts'
 import { planRun } from '../run/plan.ts'
 import type { ComposeSystem } from './compose-system.ts'
-import { type GivenSystem, resolveSystem } from './resolve.ts'
+import { resolveSystem } from './resolve.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-own-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -21,9 +22,9 @@ const file = (name: string, text: string): string => {
   writeFileSync(join(folder, name), text)
   return name
 }
-const resolved = (given: GivenSystem) => resolveSystem(given, { catalog, folder })
+const resolved = (given: UserSystem) => resolveSystem(given, { catalog, folder })
 
-const refusal = async (given: GivenSystem): Promise<string> => {
+const refusal = async (given: UserSystem): Promise<string> => {
   const error = await resolved(given).then(
     () => new Error('accepted'),
     (error: Error) => error,
@@ -48,18 +49,18 @@ const nodes: ComposeSystem = { compose: [three], services: ['node[12]'], client:
 
 describe('services of a compose file', () => {
   test('are a system with its helpers, under a name that is nobody’s', async () => {
-    const { name, system, words, remarks } = await resolved(nodes)
-    expect(name).toBe('own-etcd')
+    const { spec, system, remarks } = await resolved(nodes)
+    expect(spec.system).toBe('own-etcd')
     expect(system.members(2).map((member) => member.name)).toEqual(['node1', 'node2'])
     expect(system.helpers?.map((member) => member.name)).toEqual(['seed'])
     expect(system.imageOf?.(system.helpers![0]!)).toEqual({ reference: 'seed:2' })
-    expect(words).toEqual(['--compose', three, '--service', 'node[12]', '--client', 'http'])
+    expect(spec.userSystem).toEqual(nodes)
     expect(remarks).toEqual([expect.stringMatching(/not started, .*: node3, none$/)])
   })
 
   test('are planned like any other, and the command repeats them', async () => {
-    const { name, words, catalog } = await resolved({ ...nodes, name: 'mine', port: 9000 })
-    const request = { system: name, words, faults: ['kill'], seed: 1, options: {} }
+    const { spec, catalog } = await resolved({ ...nodes, name: 'mine', port: 9000 })
+    const request = { ...spec, faults: ['kill'], seed: 1, options: {} }
     const run = planRun(request, catalog)
     expect(run).toMatchObject({ system: 'mine', workload: 'register', nodes: 2 })
     expect(run.command).toContain(
@@ -72,11 +73,11 @@ describe('services of a compose file', () => {
       file('variable.yml', `services: {a: {image: "a:\${SCHISM_TAG:-1}", expose: [1]}}`),
     ]
     process.env.SCHISM_TAG = "it's 2"
-    const { name, words, variables, catalog } = await resolved({
+    const { spec, catalog } = await resolved({
       ...{ compose, services: ['a'], client: 'http' },
     })
     delete process.env.SCHISM_TAG
-    const request = { system: name, words, variables, faults: [], seed: 1, options: {} }
+    const request = { ...spec, faults: [], seed: 1, options: {} }
     const run = planRun(request, catalog)
     expect(run.variables).toEqual({ SCHISM_TAG: "it's 2" })
     expect(run.command).toMatch(/^SCHISM_TAG='it'\\''s 2' npx schism test --compose variable\.yml /)
@@ -87,9 +88,9 @@ describe('services of a compose file', () => {
   test('promise what is said of them, else linearizable; nothing that is no level', async () => {
     const compose = [file('db.yml', 'services: {db: {image: db, ports: ["5432"]}}')]
     const database: ComposeSystem = { compose, services: ['db'], client: 'postgres' }
-    const claimed = async (given: GivenSystem, asked: { promise?: string } = {}) => {
-      const { name, words, catalog } = await resolved(given)
-      const request = { system: name, words, faults: [], seed: 1, options: {}, ...asked }
+    const claimed = async (given: UserSystem, asked: { promise?: string } = {}) => {
+      const { spec, catalog } = await resolved(given)
+      const request = { ...spec, faults: [], seed: 1, options: {}, ...asked }
       return planRun(request, catalog)
     }
     expect((await claimed(database)).claim.model).toBe('linearizable')
@@ -207,10 +208,9 @@ describe('a file', () => {
        import { text } from './helper.ts'
        export default { ${whole}, summary: new DefiniteError(text).message + picomatch.isMatch('a', '*') + join('a', import.meta.filename.slice(-9)) } as unknown as System`,
     )
-    const { name, system, words } = await resolved(`./${given}`)
-    expect(name).toBe('my-own')
+    const { spec, system } = await resolved(`./${given}`)
     expect(system.summary).toBe('from a helpertruea/my-own.ts')
-    expect(words).toEqual(['./my-own.ts'])
+    expect(spec).toEqual({ system: 'my-own', userSystem: './my-own.ts' })
   })
 
   test.each([
@@ -243,6 +243,6 @@ describe('a file', () => {
 })
 
 test('a name is looked for in the catalog', async () => {
-  expect((await resolved('etcd')).words).toEqual(['etcd'])
+  expect((await resolved('etcd')).spec).toEqual({ system: 'etcd' })
   expect(await refusal('etdc')).toMatch(/^unknown system "etdc"; did you mean "etcd"\?/)
 })

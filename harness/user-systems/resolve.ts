@@ -3,32 +3,27 @@
  * file, as a program, or as hosts.
  */
 import { isAbsolute, join, resolve } from 'node:path'
-import type { RunRecord } from '../../results/run.ts'
-import { type Catalog, find, findPlugInFile, namesOf } from '../catalog.ts'
-import { type Environment, realEnvironment } from '../cluster/cluster.ts'
-import { dockerCluster } from '../cluster/docker/docker.ts'
-import { requireEngine, requireLocalEngine } from '../cluster/docker/require-engine.ts'
+import type { RunRecord, SystemSpec } from '../../results/run.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
+import { formatSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
+import { type Catalog, find, findPlugInFile, loadCatalog, loadPlugIn, namesOf } from '../catalog.ts'
+import { type ClusterKind, type Environment, realEnvironment } from '../cluster/cluster.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { UsageError } from '../errors.ts'
+import { withOwnWorkloads } from '../judge/own-workloads.ts'
 import { loadUserFile, looksLikeFile } from '../judge/user-file.ts'
 import type { System } from '../plugin/system.ts'
 import { settleAll } from '../promises.ts'
 import type { RemoteEnvironment } from '../run/run.ts'
 import type { SystemSource } from '../vm/guest-program.ts'
-import { type MachineOptions, machineEnvironment } from '../vm/machine.ts'
-import type { ComposeSystem } from './compose-system.ts'
-import { type HostsSystem, hostsSystem } from './hosts-system.ts'
+import type { MachineOptions } from '../vm/machine.ts'
+import { hostsSystem } from './hosts-system.ts'
 import type { OwnCluster } from './own-cluster.ts'
-import { type ProgramSystem, programSystem } from './program-system.ts'
-
-export { looksLikeFile } from '../judge/user-file.ts'
-
-/** A text is the name of a system in the catalog, or the path of a file (`./my-system.ts`). */
-export type GivenSystem = string | ComposeSystem | ProgramSystem | HostsSystem
+import { programSystem } from './program-system.ts'
 
 export interface ResolvedSystem {
-  /** Its name in the catalog, on reports and in results. */
-  readonly name: string
+  /** What a run records about it, so that another process finds it again. */
+  readonly spec: SystemSpec
   readonly system: System
   /** Absent: it runs in containers, or in the simulation. */
   readonly cluster?: OwnCluster
@@ -36,137 +31,137 @@ export interface ResolvedSystem {
   readonly source?: SystemSource
   /** The catalog that was given, with this system in it. */
   readonly catalog: Catalog
-  /** The words for it on the command line, after `schism test`. */
-  readonly words: readonly string[]
   /** What differs from the compose file, one line each, to be shown before the run. */
   readonly remarks: readonly string[]
-  /** The environment variables that the system depends on: a repeated run needs them too. */
-  readonly variables: Readonly<Record<string, string>>
 }
 
-/** Finds a system. @param folder relative paths begin there @throws UsageError in one line that names the place */
-export const resolveSystem = async (
-  given: GivenSystem,
-  {
-    catalog,
-    folder,
+/** Systems and protocols take long to load, because of their drivers. */
+const listUnneeded = (given: UserSystem, isBuiltIn: boolean): readonly (keyof Catalog)[] => {
+  if (typeof given !== 'string') return 'program' in given ? ['systems', 'protocols'] : ['systems']
+  // The error for an unknown name suggests a system.
+  return isBuiltIn || looksLikeFile(given) ? ['systems', 'protocols'] : []
+}
+
+/** Loads a system, a user's workload, and the plug-ins that they need. @throws UsageError */
+export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
+  const { system: name, userSystem: given = name, variables = {}, workloadFile } = spec
+  const system = typeof given === 'string' ? await loadPlugIn('systems', given) : undefined
+  const loaded = await loadCatalog(undefined, listUnneeded(given, system !== undefined))
+  const catalog = system ? { ...loaded, systems: new Map([[given as string, system]]) } : loaded
+  return resolveSystem(given, {
+    catalog: await withOwnWorkloads(catalog, workloadFile === undefined ? [] : [workloadFile]),
+    folder: process.cwd(),
     variables,
-  }: {
-    readonly catalog: Catalog
-    readonly folder: string
-    readonly variables?: ResolvedSystem['variables']
-  },
+  })
+}
+
+interface Surroundings {
+  readonly catalog: Catalog
+  /** Relative paths begin here. */
+  readonly folder: string
+  readonly variables?: SystemSpec['variables']
+}
+
+/** Finds a system. A text is a name in the catalog or the path of a file. @throws UsageError that names the place */
+export const resolveSystem = async (
+  given: UserSystem,
+  { catalog, folder, variables }: Surroundings,
 ): Promise<ResolvedSystem> => {
   // Messages show the path as the user gave it, if that still means the same.
   const at = (path: string): string =>
     isAbsolute(path) || folder === process.cwd() ? path : join(folder, path)
   if (typeof given !== 'string' && !('compose' in given)) {
     const own = 'program' in given ? programSystem(given, catalog) : hostsSystem(given, catalog)
-    const added = addToCatalog(own.name, own.system, own.catalog)
-    return { ...added, cluster: own.cluster, words: wordsOf(given), remarks: [], variables: {} }
+    return { ...addToCatalog(own, given, own.catalog), cluster: own.cluster, remarks: [] }
   }
   if (typeof given !== 'string') {
-    const { compose, envFiles = [] } = given
     const { composeSystem } = await import('./compose-system.ts')
-    const { name, system, ...more } = composeSystem(
-      { ...given, compose: compose.map(at), envFiles: envFiles.map(at) },
-      catalog,
-      { ...process.env, ...variables },
-    )
-    return { ...addToCatalog(name, system, catalog), words: wordsOf(given), ...more }
+    const shell = { ...process.env, ...variables }
+    const composed = composeSystem(mapPaths(given, at) as typeof given, catalog, shell)
+    const added = addToCatalog(composed, given, catalog)
+    const { source, remarks } = composed
+    return { ...added, spec: { ...added.spec, variables: composed.variables }, source, remarks }
   }
   const source = { file: findPlugInFile('systems', given) ?? resolve(at(given)) }
-  const common = { source, words: [given], remarks: [], variables: {} }
   if (!looksLikeFile(given)) {
     const system = find('system', catalog.systems, given)
-    return { name: given, system, catalog, ...common }
+    return { spec: { system: given }, system, catalog, source, remarks: [] }
   }
   const { name, plugIn: system } = await loadUserFile<System>('system', at(given))
-  return { ...addToCatalog(name, system, catalog), ...common }
+  return { ...addToCatalog({ name, system }, given, catalog), source, remarks: [] }
 }
 
-/** Where a run takes place. @throws EnvironmentError if it needs containers, and no engine answers */
-export const createEnvironment = async (
-  found: ResolvedSystem,
-  run: RunRecord,
-): Promise<Environment | RemoteEnvironment> => {
-  if (run.cluster === 'vm') return createMachine(found)
-  if (found.cluster !== undefined) return found.cluster.createEnvironment(run)
-  if (run.cluster === 'sim') return simulatedEnvironment(run)
-  await requireEngine()
-  return realEnvironment(dockerCluster)
-}
-
-/** @throws UsageError if the system needs programs of the host; EnvironmentError without QEMU or an engine */
-export const createMachine = async (
-  { source, words }: ResolvedSystem,
-  options?: MachineOptions,
-): Promise<RemoteEnvironment> => {
-  if (source === undefined || source.protocol === 'stdio')
-    throw new UsageError(
-      `--cluster vm: cannot be combined with ${source ? '--client stdio' : words[0]}, because the machine cannot reach the host`,
-    )
-  const [environment] = await settleAll([
-    machineEnvironment(source, options),
-    requireLocalEngine(),
-  ] as const)
-  return environment
-}
-
-/** Whether a system can be simulated. @throws UsageError if it cannot, but the option `asked` demands it */
-export const canSimulate = (
-  { name, system }: ResolvedSystem,
-  asked: string | undefined,
-): boolean => {
-  const can = system.program !== undefined
-  if (asked !== undefined && !can)
-    throw new UsageError(
-      `${asked}: cannot simulate ${name}, only the reference systems in "schism list"`,
-    )
-  return can
-}
-
-/** Adds a system to the catalog, under another name if schism has a system of that name. */
+/** Adds a user's system to the catalog, under another name if schism has a system of that name. */
 const addToCatalog = (
-  wanted: string,
-  system: System,
+  { name: wanted, system }: { readonly name: string; readonly system: System },
+  userSystem: UserSystem,
   catalog: Catalog,
-): Pick<ResolvedSystem, 'name' | 'system' | 'catalog'> => {
-  const name =
-    catalog.systems.has(wanted) || namesOf('systems').includes(wanted) ? `own-${wanted}` : wanted
+): Pick<ResolvedSystem, 'spec' | 'system' | 'catalog'> => {
+  const isTaken = catalog.systems.has(wanted) || namesOf('systems').includes(wanted)
+  const name = isTaken ? `own-${wanted}` : wanted
   return {
-    name,
+    spec: { system: name, userSystem },
     system,
     catalog: { ...catalog, systems: new Map([...catalog.systems, [name, system]]) },
   }
 }
 
-/** The options that give this system, in their order. The workload is a parameter of the run. */
-const optionNames = {
-  ...{
-    program: 'program',
-    hosts: 'hosts',
-    compose: 'compose',
-    envFiles: 'env-file',
-    services: 'service',
-  },
-  ...{
-    client: 'client',
-    helpers: 'helper',
-    port: 'port',
-    name: 'name',
-    askLeader: 'ask-leader',
-  },
-  ...{
-    faultCommand: 'fault-command',
-    healCommand: 'heal-command',
-    evidenceCommand: 'evidence-command',
-  },
+/** The first word for the system on the command line, such as `--program`. */
+export const nameOption = ({ spec }: ResolvedSystem): string =>
+  formatSystem(spec.userSystem ?? spec.system)[0]!
+
+/**
+ * Chooses the backend of a run.
+ * @param asked what the user wants, if anything
+ * @param prefersSimulation is asked only about a system that can be simulated
+ * @throws UsageError if the system cannot run there
+ */
+export const chooseCluster = async (
+  found: ResolvedSystem,
+  asked: ClusterName | undefined,
+  prefersSimulation: () => boolean | Promise<boolean>,
+): Promise<ClusterName> => {
+  const { spec, system, cluster, source } = found
+  const canSimulate = system.program !== undefined
+  if (asked === undefined)
+    return cluster?.name ?? (canSimulate && (await prefersSimulation()) ? 'sim' : 'docker')
+  const refuse = (why: string) => new UsageError(`--cluster ${asked}: ${why}`)
+  if (cluster !== undefined ? asked !== cluster.name : asked === 'programs' || asked === 'hosts')
+    throw refuse(`cannot be combined with ${nameOption(found)}`)
+  if (asked === 'sim' && !canSimulate)
+    throw refuse(`cannot simulate ${spec.system}, only the reference systems in "schism list"`)
+  if (asked === 'vm' && source?.protocol === 'stdio')
+    throw refuse(
+      'cannot be combined with --client stdio, because the machine cannot reach the host',
+    )
+  return asked
 }
 
-const wordsOf = (given: object): readonly string[] =>
-  Object.entries(optionNames).flatMap(([field, option]) =>
-    [(given as Readonly<Record<string, unknown>>)[field] || []]
-      .flat()
-      .flatMap((value) => (value === true ? [`--${option}`] : [`--${option}`, String(value)])),
-  )
+export interface EnvironmentOptions {
+  /** Starts containers; absent: new ones for this run. */
+  readonly containers?: Pick<ClusterKind, 'up'> | undefined
+  readonly machine?: MachineOptions
+}
+
+/**
+ * Where a run takes place. Loads only the code of that backend.
+ * @throws UsageError if the system cannot run there; EnvironmentError without an engine or QEMU
+ */
+export const createEnvironment = async (
+  found: ResolvedSystem,
+  run: RunRecord,
+  { containers, machine }: EnvironmentOptions = {},
+): Promise<Environment | RemoteEnvironment> => {
+  await chooseCluster(found, run.cluster, () => false)
+  if (found.cluster !== undefined) return found.cluster.createEnvironment(run)
+  if (run.cluster === 'sim') return simulatedEnvironment(run)
+  const { requireEngine, requireLocalEngine } = await import('../cluster/docker/require-engine.ts')
+  if (run.cluster === 'vm') {
+    const { machineEnvironment } = await import('../vm/machine.ts')
+    const work = [machineEnvironment(found.source!, machine), requireLocalEngine()] as const
+    return (await settleAll(work))[0]
+  }
+  if (containers !== undefined) return realEnvironment(containers)
+  await requireEngine()
+  return realEnvironment((await import('../cluster/docker/docker.ts')).dockerCluster)
+}

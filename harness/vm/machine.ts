@@ -6,12 +6,13 @@
 import { writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { defined } from '../../results/defined.ts'
+import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { find } from '../catalog.ts'
-import { messageOf } from '../errors.ts'
+import { classifyError } from '../classify-error.ts'
 import { readOwnOptions } from '../options.ts'
-import type { RemoteContext, RemoteEnvironment, RunExecutor } from '../run/run.ts'
+import type { RemoteContext, RemoteEnvironment, RunPhases } from '../run/run.ts'
 import type { SystemSource } from './guest-program.ts'
 import { chooseDisturbance, encodeJob, encodeRequests, type Requests } from './job.ts'
 import { Mailbox } from './mailbox.ts'
@@ -35,7 +36,7 @@ export const machineEnvironment = async (
   options: MachineOptions = {},
 ): Promise<RemoteEnvironment> => {
   const qemuVersion = await requireQemu()
-  return { createExecutor: (context) => new MachineRun(context, { source, qemuVersion }, options) }
+  return { createPhases: (context) => new MachineRun(context, { source, qemuVersion }, options) }
 }
 
 /** The inputs that have changed since a run was recorded, such as "qemu (7.2.22, now 10.0.2)". */
@@ -48,11 +49,11 @@ export const listChangedInputs = (
     return name === 'qemu' ? `qemu (${value}, now ${now[name]})` : name
   })
 
-class MachineRun implements RunExecutor {
+class MachineRun implements RunPhases {
   run: RunRecord
   private executed: ExecutedSchedule['executed'] | undefined
   private readonly logs = new Map<string, string>()
-  private readonly problems: string[] = []
+  private readonly problems: Reason[] = []
   private last = { index: -1, time: 0 }
   private isClosed = false
 
@@ -64,11 +65,11 @@ class MachineRun implements RunExecutor {
     this.run = context.run
   }
 
-  async executeAndHeal(onProblem: (problem: string) => void): Promise<void> {
+  async executeAndHeal(onProblem: (problem: Reason) => void): Promise<void> {
     try {
       await this.resume(await this.prepareSnapshot())
     } catch (error) {
-      if (!this.context.signal.aborted) this.problems.push(messageOf(error))
+      if (!this.context.signal.aborted) this.problems.push(classifyError(error, 'infrastructure'))
     }
     for (const problem of this.problems) onProblem(problem)
   }

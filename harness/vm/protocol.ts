@@ -2,8 +2,10 @@
  * What the host and the controller in the machine tell each other. They share the mailbox, a file of the host that is
  * persistent memory in the machine. Unlike a socket it never makes the machine wait for the host, so it cannot change a run.
  */
+
 import type { HistoryEvent } from '../../checkers/history/history.ts'
 import type { Disturbance } from '../../results/machine.ts'
+import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
@@ -60,7 +62,7 @@ export interface Job {
 
 export type GuestMessage =
   | { readonly line: string }
-  | { readonly problem: string }
+  | { readonly problem: Reason }
   | { readonly ready: Pick<RunRecord, 'clockOrigin' | 'environment'> }
   | { readonly event: HistoryEvent }
   /** A log file, as Latin-1. */

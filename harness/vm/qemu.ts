@@ -256,7 +256,7 @@ export class Qemu {
       return new EnvironmentError(`--cluster vm needs setpriv of util-linux: ${this.errors}`)
     // That is how a write to a mapped file fails.
     if (signalCode === 'SIGBUS')
-      return new EnvironmentError('the machine stopped because the disk is full')
+      return new EnvironmentError('the machine stopped because the disk is full', 'disk-full')
     const said = this.errors || signalCode || this.mailbox.readConsole()
     const why = messageOf(
       said

@@ -5,15 +5,16 @@
  */
 import { z } from 'zod'
 import { campaignRecord } from '../campaign.ts'
-import { ciRecord, violationShare } from '../ci/record.ts'
+import { ciRecord } from '../ci/record.ts'
 import { huntRecord } from '../finding.ts'
-import { playedVersion } from '../known-bug.ts'
 import { branchesRecord } from '../machine.ts'
+import { outcomes } from '../outcome.ts'
 import { runRecord } from '../run.ts'
+import { violationShare } from '../violation-share.ts'
 import { runDifference } from './difference.ts'
 import { runNumbers } from './numbers.ts'
 import { rowOutcomes, runRow } from './row.ts'
-import { verdictRecord } from './verdict.ts'
+import { reason, verdictRecord } from './verdict.ts'
 
 const count = z.number().int().nonnegative()
 const texts = z.array(z.string())
@@ -23,6 +24,7 @@ const versioned = <T extends z.ZodRawShape>(shape: T) =>
 /** The parts that several documents have, by name. */
 export const parts = {
   verdict: verdictRecord,
+  reason,
   run: runRecord,
   row: runRow,
   numbers: runNumbers,
@@ -30,8 +32,8 @@ export const parts = {
 
 const trial = z.object({
   seed: z.number().int(),
-  outcome: z.enum(['valid', 'violation', 'unknown', 'failed']),
-  simulatedS: z.number().describe('0 in containers'),
+  outcome: z.enum(outcomes),
+  simulatedS: z.number().exactOptional().describe('only in simulations'),
   operations: count,
   workload: z.string(),
   nodes: count,
@@ -65,24 +67,31 @@ const build = z.object({
   commit: z.string().exactOptional(),
 })
 
+/** What decides the exit code. */
+const conclusion = { outcome: z.enum(outcomes), reasons: z.array(reason) }
+
+const minimized = {
+  folder: z.string().exactOptional().describe('folder of the minimized run'),
+  hunt: huntRecord.exactOptional().describe('effort of the search, and size of the run'),
+  results: z.array(verdictRecord).exactOptional().describe('verdict of the minimized run'),
+  candidates: count.exactOptional().describe('runs while minimizing'),
+  finding: z.string().exactOptional().describe('with --keep: folder of the finding'),
+  repeated: violationShare
+    .exactOptional()
+    .describe('in real time: how often the minimized run showed the anomaly again'),
+}
+
 /** Command → what its `--json` prints. */
 export const documents: Readonly<Record<string, z.ZodObject>> = {
   test: versioned({
-    folder: z
-      .string()
-      .describe('folder of the first run with a violation, otherwise of the first run'),
+    folder: z.string().exactOptional().describe('folder of the first run with the worst outcome'),
     results: z.array(verdictRecord).describe('one verdict per run'),
-    repeated: violationShare.exactOptional().describe('with --repeat'),
+    repeated: violationShare.exactOptional().describe('with --runs'),
   }),
   hunt: versioned({
+    ...conclusion,
     tookMs: z.number().describe('duration of the hunt'),
-    folder: z.string().exactOptional().describe('folder of the minimized run'),
-    hunt: huntRecord.exactOptional().describe('effort of the search, and size of the run'),
-    results: z.array(verdictRecord).exactOptional(),
-    finding: z.string().exactOptional().describe('with --keep: folder of the finding'),
-    repeated: violationShare
-      .exactOptional()
-      .describe('in containers: how often the minimized run showed the anomaly'),
+    ...minimized,
     coverage: z.object({
       situations: count.describe(
         'distinct pairs of a message type (in containers: an outcome) and a set of active faults',
@@ -97,18 +106,28 @@ export const documents: Readonly<Record<string, z.ZodObject>> = {
     trials: z.array(trial),
   }),
   ci: ciRecord,
-  campaign: versioned({ folder: z.string(), campaign: campaignRecord }),
+  campaign: versioned({ ...conclusion, folder: z.string(), campaign: campaignRecord }),
   worker: versioned({ name: z.string(), runs: count }),
   bisect: versioned({
+    ...conclusion,
     anomaly: z.string(),
-    outcome: z.enum(['found', 'always', 'not-reproduced', 'interrupted']),
+    result: z
+      .enum(['found', 'always', 'not-reproduced'])
+      .exactOptional()
+      .describe('absent after an interrupt'),
     lastGood: build.exactOptional(),
     firstBad: z
       .array(build)
       .exactOptional()
       .describe('more than one if builds before the first bad one could not be tested'),
     steps: z.array(
-      z.object({ build, state: z.enum(['bad', 'good', 'skipped']), runs: count, says: z.string() }),
+      z.object({
+        build,
+        state: z.enum(['bad', 'good', 'skipped']),
+        runs: count,
+        says: z.string(),
+        reason: reason.exactOptional().describe('why it was skipped'),
+      }),
     ),
   }),
   merge: ciRecord,
@@ -202,26 +221,18 @@ export const documents: Readonly<Record<string, z.ZodObject>> = {
     files: texts.describe('files that were written'),
     next: texts.describe('commands to try next'),
   }),
-  reproduce: versioned({
-    results: z.array(
-      z.object({
-        name: z.string(),
-        isShown: z.boolean().describe('seen in the affected version, and not in the other one'),
-        affected: playedVersion,
-        control: playedVersion,
-      }),
-    ),
-  }),
   shrink: versioned({
-    runs: count.describe('runs in the machine until a violation from containers showed there'),
-    candidates: count.exactOptional().describe('runs while minimizing'),
-    folder: z.string().exactOptional().describe('folder of the minimized run'),
-    finding: z.string().exactOptional().describe('with --keep: folder of the finding'),
-    hunt: huntRecord.exactOptional(),
-  }).describe('Also printed by `schism reproduce RUN`.'),
+    ...conclusion,
+    runs: count.describe('runs until the violation showed again'),
+    ...minimized,
+  }),
   replay: versioned({
-    folder: z.string().describe('folder of the first replay'),
+    folder: z
+      .string()
+      .exactOptional()
+      .describe('folder of the first replay with the worst outcome'),
     results: z.array(verdictRecord).describe('one verdict per replay'),
+    repeated: violationShare.exactOptional().describe('with --runs or --seeds'),
     identical: count.exactOptional().describe('replays that gave the recorded history'),
     branches: branchesRecord.exactOptional().describe('with --branch'),
   }),

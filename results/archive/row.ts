@@ -7,11 +7,12 @@ import { lstatSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { z } from 'zod'
 import { defined } from '../defined.ts'
+import { outcomes } from '../outcome.ts'
 import { line } from '../report/text.ts'
 import { runRecord, type VerdictRecord } from '../run.ts'
 import { files, StoreError } from '../store.ts'
 import { readJson } from './read-json.ts'
-import { outcomes } from './verdict.ts'
+import { reason } from './verdict.ts'
 
 /** A verdict's, or why there is none yet: it still goes on or was killed; its files cannot be read. */
 export const rowOutcomes = [...outcomes, 'unfinished', 'damaged'] as const
@@ -24,7 +25,7 @@ export const runRow = z.object({
   system: z.string().describe('empty for a damaged run'),
   systemVersion: z.string(),
   workload: z.string(),
-  faults: z.array(z.string()),
+  faults: z.array(z.string()).readonly(),
   options: z.record(z.string(), z.string()).describe('options of the system and the workload'),
   template: z.string().exactOptional(),
   cluster: z.string().describe('`containers`, or a description of the simulation'),
@@ -62,8 +63,7 @@ const planPart = runRecord.pick({
 
 const verdictPart = z.object({
   outcome: z.enum(outcomes),
-  reason: z.string().exactOptional(),
-  problems: z.array(z.string()),
+  reasons: z.array(reason),
   anomalies: z.array(z.object({ type: z.string(), summary: z.string() })),
   checkers: z.record(z.string(), z.object({ stats: z.record(z.string(), z.unknown()).optional() })),
 })
@@ -103,10 +103,10 @@ const judged = (folder: string): Judgement => {
   const path = join(folder, files.verdict)
   if (statSync(path, { throwIfNoEntry: false }) === undefined)
     return { outcome: 'unfinished', says: 'no verdict yet', anomalies: [] }
-  const { outcome, reason, problems, anomalies, checkers } = readJson(path, verdictPart)
+  const { outcome, reasons, anomalies, checkers } = readJson(path, verdictPart)
   const [first] = anomalies
   const found = first === undefined ? undefined : `${first.type}: ${first.summary}`
-  const says = outcome === 'valid' ? '' : (found ?? problems[0] ?? reason ?? '')
+  const says = outcome === 'valid' ? '' : (found ?? reasons[0]?.message ?? '')
   return {
     outcome,
     says: line(says, SAYS_MAX),

@@ -66,6 +66,6 @@ describe('a stored run', () => {
     ])
     const told = toldVerdict(one, one.missing)
     expect(told).toMatchObject({ outcome: 'unknown', valid: 'unknown', notes: [one.missing[1]] })
-    expect(told.reason).toBe(one.missing[0])
+    expect(told.reasons).toEqual([{ code: 'not-run', message: one.missing[0] }])
   })
 })

@@ -8,6 +8,7 @@ import type { Witness } from '../../checkers/linearizable/witness.ts'
 import { readRun } from '../read-run.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { files, StoreError } from '../store.ts'
+import { recordUnjudged } from '../unjudged.ts'
 import { readJson } from './read-json.ts'
 import { verdictRecord } from './verdict.ts'
 
@@ -53,15 +54,6 @@ export const toldVerdict = (
   missing: readonly string[],
 ): VerdictRecord => {
   if (verdict !== undefined) return { ...verdict, notes: [...verdict.notes, ...missing] }
-  return {
-    version: 1,
-    input: folder,
-    valid: 'unknown',
-    reason: missing[0] ?? 'no verdict yet',
-    anomalies: [],
-    checkers: {},
-    outcome: 'unknown',
-    problems: [],
-    notes: missing.slice(1),
-  }
+  const [message = 'no verdict yet', ...notes] = missing
+  return { ...recordUnjudged(folder, { code: 'not-run', message }), notes }
 }

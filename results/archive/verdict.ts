@@ -3,6 +3,7 @@
  * version, are left out when one is read.
  */
 import { z } from 'zod'
+import { outcomes, reasonCodes } from '../outcome.ts'
 
 const index = z.number().int().nonnegative()
 const key = z.union([z.string(), z.number()])
@@ -47,30 +48,27 @@ const witness = z.union([
 
 const stats = z.record(z.string(), z.union([z.number(), z.string()]))
 
-export const outcomes = [
-  'valid',
-  'violation',
-  'unknown',
-  'environment',
-  'interrupted',
-  'malformed',
-] as const
+export const reason = z.object({
+  code: z.enum(reasonCodes),
+  message: z.string(),
+  checker: z.string().exactOptional().describe('checker that has no verdict'),
+})
 
 /** `verdict.json`, and an element of `results` wherever verdicts are printed. */
 export const verdictRecord = z.object({
   version: z.literal(1),
   input: z.string().describe('folder of the run, or history file'),
-  valid,
-  reason: z.string().exactOptional().describe('reason why the verdict is unknown'),
+  outcome: z.enum(outcomes),
+  reasons: z
+    .array(reason)
+    .readonly()
+    .describe('errors, and why checkers have no verdict; worst first'),
+  valid: valid.describe('what the checkers say together, whatever else has happened'),
   anomalies: z.array(anomaly.extend({ checker: z.string() })),
   checkers: z
-    .record(
-      z.string(),
-      z.object({ valid, reason: z.string().exactOptional(), stats: stats.exactOptional() }),
-    )
+    .record(z.string(), z.object({ valid, stats: stats.exactOptional() }))
     .describe('result of each checker, by name'),
-  outcome: z.enum(outcomes),
-  problems: z.array(z.string()).describe('errors of schism or of the environment'),
+  events: index.exactOptional().describe('number of events that were judged'),
   notes: z.array(z.string()).describe('remarks that do not affect the verdict'),
   witness: witness
     .exactOptional()

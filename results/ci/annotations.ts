@@ -14,7 +14,7 @@ export const annotationLimits = { each: 10, title: 200, message: 1000 }
 export const annotations = (record: CiRecord): readonly string[] => {
   const cases = worstFirst(record.cases)
   const errors = [
-    ...record.problems.map((problem) => ({ title: 'schism', message: problem })),
+    ...record.problems.map(({ message }) => ({ title: 'schism', message })),
     ...cases.filter(({ result }) => result === 'violation' || result === 'error').map(describeCase),
   ]
   const warnings = [

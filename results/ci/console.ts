@@ -23,7 +23,7 @@ export const ciReport = (record: CiRecord): string => {
     ...(rest.length === 0 ? [] : [rest.slice(0, LINES).map(lineOf).join('\n')]),
     ...(left > 0 ? [`and ${left} more`] : []),
     ...describeSkippedCases(record).map((text) => chalk.yellow(line(text, LEFT_OUT))),
-    ...record.problems.map((problem) => chalk.red(line(problem))),
+    ...record.problems.map(({ message }) => chalk.red(line(message))),
     `${shard === '' ? '' : `${shard}: `}${describeCounts(record.cases)} in ${Math.round(record.tookMs / 1000)} s`,
   ].join('\n\n')
 }

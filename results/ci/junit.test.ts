@@ -77,7 +77,9 @@ describe('a JUnit file', () => {
   })
 
   test('has what is wrong beside the cases as one', () => {
-    const [suite] = suitesOf(recordOf([], { problems: ['shard 2 of 3 is missing'] }))
+    const [suite] = suitesOf(
+      recordOf([], { problems: [{ code: 'infrastructure', message: 'shard 2 of 3 is missing' }] }),
+    )
     expect(suite!.testcase).toHaveProperty('error')
   })
 

@@ -34,7 +34,7 @@ const documentOf = (record: CiRecord, cases: number, detail: number): string => 
   const told = worstFirst(record.cases).slice(0, cases)
   const left = record.cases.length - told.length
   const problems = [
-    ...record.problems,
+    ...record.problems.map(({ message }) => message),
     ...(left > 0 ? [`${left} more cases stand in ci.json alone`] : []),
   ]
   const suites = [

@@ -4,6 +4,10 @@
  */
 import { z } from 'zod'
 import { readJson } from '../archive/read-json.ts'
+import { reason } from '../archive/verdict.ts'
+import { type Conclusion, conclude, concludeWith, hasReason, outcomes, VALID } from '../outcome.ts'
+import { clusterNames } from '../run-parameters.ts'
+import { violationShare } from '../violation-share.ts'
 
 const count = z.number().int().nonnegative()
 
@@ -18,20 +22,18 @@ export const ciFiles = {
   runs: 'runs',
 } as const
 
-/** How a case counts: what was expected and found has passed, whatever it is. */
+/** The label of a case in reports. It follows from the outcome and its reasons: see `resultOf`. */
 export const caseResult = z.enum(['passed', 'violation', 'error', 'unknown', 'not-run'])
 export type CaseResult = z.infer<typeof caseResult>
 
-/** How many of several runs of the same schedule break a promise. */
-export const violationShare = z.object({
-  violations: count,
-  runs: count.describe('number of runs with a verdict'),
-  interval: z
-    .tuple([z.number(), z.number()])
-    .describe('95 % confidence interval of the share of violations'),
-})
-
-export type ViolationShare = z.infer<typeof violationShare>
+export const resultOf = (conclusion: Conclusion): CaseResult => {
+  const { outcome } = conclusion
+  if (outcome === 'valid') return 'passed'
+  if (outcome === 'violation' || outcome === 'error') return outcome
+  if (hasReason(conclusion, 'not-run')) return 'not-run'
+  // If an expected violation was not found, the test itself is broken.
+  return hasReason(conclusion, 'not-reproduced') ? 'error' : 'unknown'
+}
 
 export const caseRecord = z.object({
   name: z.string().describe('unique name, also across shards'),
@@ -41,27 +43,13 @@ export const caseRecord = z.object({
   system: z.string(),
   workload: z.string(),
   faults: z.string().describe('`none`, faults separated by commas, a template, or a plan file'),
-  cluster: z
-    .enum(['docker', 'sim', 'vm', 'own'])
-    .describe('`own`: a program, or hosts that already run'),
+  cluster: z.enum(clusterNames),
   seed: z.number().int(),
   command: z.string().describe('command that repeats the test'),
-  result: caseResult.describe(
-    'result of the test; an expected violation that was found is `passed`',
-  ),
-  outcome: z
-    .enum([
-      'valid',
-      'violation',
-      'unknown',
-      'environment',
-      'interrupted',
-      'malformed',
-      'bug',
-      'not-run',
-    ])
-    .describe('outcome of the run, as in its verdict; `bug`: a bug in schism'),
-  code: count.describe('exit code of this test'),
+  outcome: z.enum(outcomes).describe('an expected violation that was found is `valid`'),
+  reasons: z.array(reason).readonly().default([]),
+  result: caseResult.describe('label in reports'),
+  code: count.describe('exit code that this test would give alone'),
   says: z.string().describe('verdict in one sentence, or the reason why there is none'),
   proofFaults: z
     .string()
@@ -89,16 +77,38 @@ export const ciRecord = z.object({
     .optional()
     .describe('part of the tests that was run; the first is 1'),
   matrix: count.describe('number of tests in all shards'),
+  matrixDigest: z
+    .string()
+    .optional()
+    .describe('digest of the names of all tests; shards must agree on it'),
+  unfinished: z
+    .enum(['unknown', 'pass'])
+    .optional()
+    .describe('how tests count that did not fit into the budget'),
   budgetMs: z.number().optional(),
   neededMs: z
     .number()
     .optional()
     .describe('if the budget was too short: estimated time for all tests'),
-  problems: z.array(z.string()).describe('errors outside of the tests, such as a missing shard'),
+  problems: z.array(reason).describe('errors outside of the tests, such as a missing shard'),
   code: count.describe('exit code'),
   cases: z.array(caseRecord),
 })
 export type CiRecord = z.infer<typeof ciRecord>
+
+/** What decides the exit code of a CI run or of a shard. A shard may be empty. */
+export const listConclusions = (
+  record: Pick<CiRecord, 'cases' | 'problems' | 'unfinished' | 'matrix'>,
+): readonly Conclusion[] => {
+  const { cases, problems, unfinished, matrix } = record
+  const ran = cases.filter((one) => resultOf(one) !== 'not-run')
+  const isInVain = ran.length === 0 && (cases.length > 0 || matrix === 0)
+  return [
+    isInVain ? concludeWith('not-run', 'no test has run') : VALID,
+    conclude(problems),
+    ...(unfinished === 'pass' ? ran : cases),
+  ]
+}
 
 /** How many cases there are of each result. */
 export const countsOf = (cases: readonly CaseRecord[]): Readonly<Record<CaseResult, number>> => {

@@ -67,7 +67,7 @@ const minutes = (ms: number): string =>
   ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${(ms / 60_000).toFixed(1)} min`
 
 const problemsOf = ({ problems }: CiRecord): readonly string[] =>
-  problems.flatMap((problem) => ['', `**${safe(problem)}**`])
+  problems.flatMap(({ message }) => ['', `**${safe(message)}**`])
 
 const words: Readonly<Record<CaseRecord['result'], string>> = {
   violation: '❌ violation',

@@ -21,7 +21,9 @@ describe('TAP', () => {
   })
 
   test('has what is wrong beside the cases as a point that failed', () => {
-    expect(tap(recordOf([], { problems: ['shard 2 is missing'] }))).toMatch(/^not ok 1 - shard 2/m)
+    expect(
+      tap(recordOf([], { problems: [{ code: 'infrastructure', message: 'shard 2 is missing' }] })),
+    ).toMatch(/^not ok 1 - shard 2/m)
   })
 
   test('has as many points as its plan says, whatever the systems said', () => {

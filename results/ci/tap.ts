@@ -1,5 +1,6 @@
 /** The cases as a TAP 14 stream, for runners that read nothing else. What has no verdict is a skip. */
 import { stringify } from 'yaml'
+import type { Reason } from '../outcome.ts'
 import { line } from '../report/text.ts'
 import { describeRepeats } from './describe.ts'
 import type { CaseRecord, CiRecord } from './record.ts'
@@ -38,7 +39,7 @@ const pointOf = (one: CaseRecord): Point => {
   return { ok: false, name, more }
 }
 
-const problemOf = (problem: string): Point => ({ ok: false, name: problem })
+const problemOf = ({ message }: Reason): Point => ({ ok: false, name: message })
 
 /** What stands behind a `#` would be read as a directive. */
 const escaped = (text: string): string => line(text).replaceAll(/[\\#]/g, '\\$&')

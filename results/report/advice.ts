@@ -1,100 +1,86 @@
-/** What a reader can do about a run without a verdict. A reason that is not listed here gets no advice. */
-import { type Ending, endingOf, type Findings, hasProgramFailed } from './findings.ts'
+/** What a reader can do about a run without a verdict. Advice depends on the codes of its reasons, never on their words. */
+import { errorsOf, type ReasonCode } from '../outcome.ts'
+import type { Findings } from './findings.ts'
 import { line } from './text.ts'
 
 /** Sentences, the most promising step first. */
-export const adviceFor = (findings: Findings): readonly string[] => {
-  const { run, verdict } = findings
-  const ending = endingOf(findings)
-  const folder = line(run?.id ?? verdict.input, 200)
-  const reasons = [verdict.reason ?? '', ...verdict.problems].join('\n')
-  if (hasProgramFailed(findings))
-    return [
-      "Fix the program. The folder logs/ of the run has each node's standard error, and all messages.",
-    ]
-  if (run?.environment.namespace !== undefined && verdict.outcome === 'environment')
-    return reasons.includes('did not heal')
-      ? ['The fault may still be in effect on your hosts: check them, and heal it yourself.']
-      : []
-  return remedies
-    .filter(({ endings, reason }) => endings.includes(ending) && reason.test(reasons))
-    .map(({ advice }) => advice.replace('RUN', () => folder))
+export const adviceFor = ({
+  run,
+  verdict,
+}: Pick<Findings, 'run' | 'verdict'>): readonly string[] => {
+  if (verdict.outcome === 'violation') return []
+  // After an error or an interrupt, it is no news that the checkers had too little to judge.
+  const reasons = verdict.outcome === 'error' ? errorsOf(verdict) : verdict.reasons
+  const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
+  const table = run?.cluster === 'hosts' ? { ...advice, ...adviceForHosts } : advice
+  const name = line(run?.id ?? verdict.input, 200)
+  const texts = shown.flatMap(({ code }) => table[code] ?? [])
+  return [...new Set(texts)].map((text) => text.replace('RUN', () => name))
 }
 
-interface Remedy {
-  readonly endings: readonly Ending[]
-  /** Matches the reason of the verdict or a problem. */
-  readonly reason: RegExp
-  /** `RUN` stands for the run's folder. */
-  readonly advice: string
+type AdviceTable = Readonly<Record<ReasonCode, string | undefined>>
+
+const RUN_AGAIN =
+  'The harness or the machine failed, which says nothing about the system: run the test again. schism doctor ' +
+  'checks the machine; schism clean removes what an earlier run left behind.'
+
+const TOO_FEW_OPERATIONS =
+  'Too few operations succeeded; the errors below say why. Try a longer run (--time-limit), a lower rate ' +
+  '(--rate) or fewer faults.'
+
+const NO_EFFECT =
+  'The fault never took effect, so the run says nothing about it. The table of faults below shows the ' +
+  'evidence; schism doctor lists the faults that this machine supports.'
+
+/** `RUN` stands for the run. Undefined: the reason itself says all that there is to say. */
+const advice: AdviceTable = {
+  vacuous: TOO_FEW_OPERATIONS,
+  'too-few-operations': TOO_FEW_OPERATIONS,
+  'no-final-reads':
+    'The final reads did not start or did not complete. See the errors below, and allow operations more ' +
+    'time (--operation-timeout).',
+  'fault-without-effect': NO_EFFECT,
+  'duplicate-writes':
+    'Write every value only once (--option values=unique), so that each read identifies its write.',
+  'incomplete-run': 'Run the test again, and let it end.',
+  'not-recovered':
+    'Look at the errors below and at the logs of the nodes. If the system is only slow to recover, give it more ' +
+    'time to recover (--recovery-timeout) and for each operation (--operation-timeout).',
+  'faults-beyond-tolerance': 'Use fewer faults, or more nodes (--nodes).',
+  'starved-host':
+    'Run the test again on a machine that is less busy, or with a lower rate (--rate).',
+  'killed-from-outside': 'Find out which process has killed the node, and run the test again.',
+  undecided: undefined,
+  'out-of-time':
+    'Give the checkers more time; the history is kept: schism check RUN --check-timeout 10m. In the next run, ' +
+    'fewer operations per key make checking faster.',
+  'out-of-memory': 'Give the checkers more memory: schism check RUN --memory 8GB.',
+  'ambiguous-model': 'Choose the model with --model.',
+  'history-shortened': 'The stored verdict has not been changed; schism show RUN prints it.',
+  'not-run': undefined,
+  'not-reproduced': undefined,
+  'too-few-verdicts': undefined,
+  infrastructure: RUN_AGAIN,
+  'build-failed':
+    'Correct the step that failed, or give the build the network access that it needs. docker build prints the whole log.',
+  'not-ready': 'A node did not serve. Its last lines are above; its whole log is further down.',
+  'fault-failed': NO_EFFECT,
+  'fault-not-healed': RUN_AGAIN,
+  'disk-full': 'Make room on the disk, or keep the runs elsewhere (--store).',
+  'run-timeout': RUN_AGAIN,
+  'run-lost': RUN_AGAIN,
+  usage: undefined,
+  'malformed-input':
+    'The input is not a history that schism can read. docs/histories.md lists the formats.',
+  bug: 'This is a bug in schism. Please report it, with the command and this output.',
+  interrupted: 'The run was stopped early. The verdict covers what was recorded until then.',
 }
 
-const remedies: readonly Remedy[] = [
-  {
-    endings: ['unknown', 'interrupted'],
-    reason: /out of time/,
-    advice:
-      'Give the checkers more time; the history is kept: schism check RUN --budget 10m. In the next run, ' +
-      'fewer operations per key make checking faster.',
-  },
-  {
-    endings: ['unknown', 'interrupted'],
-    reason: /out of memory/,
-    advice: 'Give the checkers more memory: schism check RUN --memory 8GB.',
-  },
-  {
-    endings: ['unknown', 'vacuous', 'interrupted'],
-    reason: /never read|no read began|not read in the end|nothing was ever read/,
-    advice:
-      'The final reads did not start or did not complete. See the errors below, and allow operations more ' +
-      'time (--operation-timeout).',
-  },
-  {
-    endings: ['unknown'],
-    reason: /written twice/,
-    advice:
-      'Write every value only once (--option values=unique), so that each read identifies its write.',
-  },
-  {
-    endings: ['vacuous'],
-    reason: /the fault .* (had no effect|did not take hold|was not injected)/,
-    advice:
-      'The fault never took effect, so the run says nothing about it. The table of faults below shows the ' +
-      'evidence; schism doctor lists the faults that this machine supports.',
-  },
-  {
-    endings: ['vacuous'],
-    reason: /ok operation|succeeded/,
-    advice:
-      'Too few operations succeeded; the errors below say why. Try a longer run (--time-limit), a lower rate ' +
-      '(--rate) or fewer faults.',
-  },
-  {
-    endings: ['failure'],
-    reason: /does not build/,
-    advice:
-      'Correct the step that failed, or give the build the network access that it needs. docker build prints the whole log.',
-  },
-  {
-    endings: ['failure'],
-    reason: /^(?![\s\S]*does not build)/,
-    advice:
-      'The harness or the machine failed, which says nothing about the system: run the test again. schism doctor ' +
-      'checks the machine; schism clean removes what an earlier run left behind.',
-  },
-  {
-    endings: ['failure'],
-    reason: /not ready|exited|(?<!the machine |had not )ended|has died/,
-    advice: 'A node did not serve. Its last lines are above; its whole log is further down.',
-  },
-  {
-    endings: ['interrupted'],
-    reason: /^/,
-    advice: 'The run was stopped early. The verdict covers what was recorded until then.',
-  },
-  {
-    endings: ['malformed'],
-    reason: /^/,
-    advice: 'The input is not a history that schism can read. docs/histories.md lists the formats.',
-  },
-]
+/** schism has no containers there, and no logs. */
+const adviceForHosts: Partial<AdviceTable> = {
+  infrastructure: undefined,
+  'not-ready': 'Check the addresses in --hosts, and that the servers are running.',
+  'fault-failed': 'Check the commands of the fault by hand.',
+  'fault-not-healed':
+    'The fault may still be in effect on your hosts: check them, and heal it yourself.',
+}

@@ -1,6 +1,7 @@
 import chalk from 'chalk'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/history/history.ts'
+import { concludeWith } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'
 import type { NodeLog } from './log-excerpt.ts'
@@ -39,26 +40,22 @@ describe('the first line', () => {
     ],
     [
       'of an unknown',
-      report(register, { outcome: 'unknown', valid: 'unknown', reason: 'out of time on key 7' }),
+      report(register, concludeWith('out-of-time', 'out of time on key 7')),
       /^UNKNOWN {2}etcd register: out of time on key 7$/,
     ],
     [
       'of an infrastructure failure',
-      report(register, { outcome: 'environment', problems: ['n2 was not ready within 60 s'] }),
+      report(register, concludeWith('not-ready', 'n2 was not ready within 60 s')),
       /^INFRASTRUCTURE FAILURE {2}n2 was not ready within 60 s$/,
     ],
     [
       'of an interruption',
-      report(register, { outcome: 'interrupted' }),
-      /^INTERRUPTED {2}until then, etcd register: linearizable over /,
+      report(register, concludeWith('interrupted', '')),
+      /^INTERRUPTED {2}etcd register: no violation in the [\d,]+ operations until then/,
     ],
     [
       'of a malformed history',
-      report(register, {
-        outcome: 'malformed',
-        reason: 'line 3: no type',
-        problems: ['line 3: no type'],
-      }),
+      report(register, concludeWith('malformed-input', 'line 3: no type')),
       /^MALFORMED {2}\/tmp\/run: line 3: no type$/,
     ],
   ]
@@ -96,7 +93,7 @@ test('the errors are counted, the most frequent first, as one printable line eac
 })
 
 test('a run without a verdict says what to do about it, a violation where it stands', () => {
-  const unknown = { outcome: 'unknown', valid: 'unknown', reason: 'out of time on key 7' } as const
+  const unknown = concludeWith('out-of-time', 'out of time on key 7')
   expect(report(register, unknown)).toMatch(/\nnext {7}Give the checkers more time/)
   expect(report(register)).not.toMatch(/\n(next|stands) /)
   const placement = { strongest: 'sequential', weakestBroken: 'linearizable', anomalies: [] }
@@ -206,7 +203,7 @@ test('hostile values stay one printable line each', () => {
   const anomaly = { type: nasty, summary: nasty, ops: [0], checker: nasty }
   const text = report(
     { ...set, history },
-    { anomalies: [anomaly], notes: [nasty], problems: [nasty] },
+    { anomalies: [anomaly], notes: [nasty], reasons: [{ code: 'infrastructure', message: nasty }] },
   )
   expect(text.replaceAll('\n', '')).toMatch(/^[^\p{C}\p{Zl}\p{Zp}]*$/u)
   expect(text.length).toBeLessThan(20_000)

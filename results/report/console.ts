@@ -6,6 +6,7 @@
 import chalk from 'chalk'
 import { quote } from 'shlex'
 import type { History } from '../../checkers/history/history.ts'
+import { errorsOf } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
 import { adviceFor } from './advice.ts'
@@ -53,7 +54,8 @@ export const consoleReport = (report: ConsoleReport): string => {
   const [anomaly] = verdict.anomalies
   const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH }
   const shownProof = anomaly && proof(history, anomaly, findings.events, bounds)
-  const hasMessages = run?.isProgram ?? (run?.cluster === 'sim' && run.schedule.calls !== undefined)
+  const hasMessages =
+    run?.cluster === 'programs' || (run?.cluster === 'sim' && run.schedule.calls !== undefined)
   const messages =
     hasMessages && anomaly !== undefined ? `${folder}/logs/${MESSAGE_LOG}` : undefined
   const last = run?.cluster === 'vm' ? shownProof?.operations.at(-1) : undefined
@@ -73,7 +75,9 @@ export const consoleReport = (report: ConsoleReport): string => {
       // The first line has one of the problems already.
       ...labelled(
         'problem',
-        verdict.problems.filter((text) => line(text) !== sentence).map((text) => line(text, 1000)),
+        errorsOf(verdict)
+          .filter(({ message }) => line(message) !== sentence)
+          .map(({ message }) => line(message, 1000)),
       ),
       ...labelled('note', noteTexts(findings)),
     ],
@@ -83,7 +87,7 @@ export const consoleReport = (report: ConsoleReport): string => {
   ])
 }
 
-/** The command that plays a run of the deterministic machine again. */
+/** The command that repeats a stored run. */
 export const formatReplayCommand = (folder: string): string =>
   `npx schism replay ${quote(folder.replace(`${process.cwd()}/`, ''))}`
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { History } from '../../checkers/history/history.ts'
+import { conclude, concludeWith, type ReasonCode, reasonCodes } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'
 import { findingsOf } from './findings.ts'
@@ -15,59 +16,61 @@ const findings = ({ run, verdict, history }: Sample, change: Partial<VerdictReco
 const screen = (sample: Sample, change: Partial<VerdictRecord> = {}) =>
   firstScreen(findings(sample, change), [{ node: 'n1', number: 1, text: 'the last words' }])
 
-const unknown = (reason: string) =>
-  ({ valid: 'unknown', outcome: 'unknown', reason, checkers: {} }) as const
+describe('advice', () => {
+  const adviceFor = (code: ReasonCode, message = 'a reason') =>
+    screen(register, concludeWith(code, message)).advice
 
-describe('how a run ended', () => {
   test.each([
-    ['violation', screen(set)],
-    ['valid', screen(register)],
-    ['unknown', screen(register, unknown('out of time: the budget is 60 s'))],
-    ['vacuous', screen(register, unknown('vacuous: no ok operation at all'))],
-    ['vacuous', screen(register, unknown('nothing was read; vacuous: no ok operation at all'))],
-    ['failure', screen(register, { outcome: 'environment', problems: ['no engine'] })],
-    ['interrupted', screen(register, { outcome: 'interrupted' })],
-    ['malformed', screen(register, { outcome: 'malformed', problems: ['line 3: no type'] })],
-  ] as const)('%s', (ending, { ending: found }) => {
-    expect(found).toBe(ending)
-  })
-})
-
-describe('a run without a verdict says what to do', () => {
-  test.each([
-    ['out of time: the budget is 60 s', /--budget 10m/],
-    ['out of memory: the limit is 2048 MiB', /--memory 8GB/],
-    ['no read began after 3 of 10 acknowledged adds (1, 2, 3)', /--operation-timeout/],
-    ['register 3: 7 is written twice', /values=unique/],
-    ['vacuous: 0 ok operations of read (12 fail, 3 info), at least 1 needed', /errors below/],
-    ['vacuous: the fault kill #1 was not injected: no leader', /schism doctor/],
-  ])('%s', (reason, advice) => {
-    expect(screen(register, unknown(reason)).advice.join('\n')).toMatch(advice)
+    ['out-of-time', /--check-timeout 10m/],
+    ['out-of-memory', /--memory 8GB/],
+    ['no-final-reads', /--operation-timeout/],
+    ['duplicate-writes', /values=unique/],
+    ['too-few-operations', /errors below/],
+    ['fault-without-effect', /schism doctor/],
+  ] as const)('for %s says what to do', (code, advice) => {
+    expect(adviceFor(code).join('\n')).toMatch(advice)
   })
 
-  test('and makes nothing up where it knows no remedy', () => {
-    expect(screen(register, unknown('the moon was full')).advice).toEqual([])
+  test('and the word of the headline depend on the code of a reason, and not on its wording', () => {
+    const messages = [
+      'out of time',
+      'vacuous: the fault kill #1 had no effect',
+      'n1 does not build',
+      '',
+    ]
+    for (const code of reasonCodes) {
+      const screens = messages.map((message) => screen(register, concludeWith(code, message)))
+      const told = screens.map(({ advice, headline, outcome }) => [advice, headline.word, outcome])
+      expect(told).toEqual(Array(messages.length).fill(told[0]))
+    }
+  })
+
+  test('is absent where schism knows no remedy', () => {
+    expect(adviceFor('undecided')).toEqual([])
     expect(screen(register).advice).toEqual([])
     expect(screen(set).advice).toEqual([])
   })
 
-  test('and names the folder of the run, whatever it is called', () => {
+  test('names the run, whatever it is called', () => {
     const run = { ...register.run, id: '$& $1' }
-    const [advice] = screen({ ...register, run }, unknown('out of time')).advice
-    expect(advice).toContain('schism check $& $1 --budget')
+    const [advice] = screen({ ...register, run }, concludeWith('out-of-time', '')).advice
+    expect(advice).toContain('schism check $& $1 --check-timeout')
   })
 })
 
-test('what each checker could not decide is told, or else the reason of all', () => {
-  const stats = { valid: 'unknown', reason: 'vacuous: nothing' } as const
-  const told = { ...unknown('x; y'), checkers: { stats, set: { valid: true } } } as const
-  expect(screen(register, told).reasons).toEqual(['stats: vacuous: nothing'])
-  expect(screen(register, unknown('x; y')).reasons).toEqual(['x; y'])
-  expect(screen(register, { ...unknown('x'), problems: ['x'] }).reasons).toEqual([])
+test('the first screen says what each checker could not decide, apart from the errors', () => {
+  const told = conclude([
+    { code: 'vacuous', message: 'nothing', checker: 'stats' },
+    { code: 'not-ready', message: 'n1 ended' },
+  ])
+  expect(screen(register, told)).toMatchObject({
+    reasons: ['stats: nothing'],
+    problems: ['n1 ended'],
+  })
 })
 
 test('only where the harness failed do the nodes have the last word', () => {
-  const failed = screen(register, { outcome: 'environment', problems: ['n1 ended'] })
+  const failed = screen(register, concludeWith('not-ready', 'n1 ended'))
   expect(failed.lastLines.map(({ text }) => text)).toEqual(['the last words'])
   expect(failed.problems).toEqual(['n1 ended'])
   expect(screen(set).lastLines).toEqual([])
@@ -76,7 +79,7 @@ test('only where the harness failed do the nodes have the last word', () => {
 test('a run whose image does not build says why, and that alone: nothing in it was judged', () => {
   const why = `image app:1 does not build: E: Unable to locate package x ("${'y'.repeat(80)}" failed)`
   const checkers = { linearizable: { valid: true }, stats: { valid: 'unknown' } } as const
-  const change = { outcome: 'environment', problems: [why], checkers } as const
+  const change = { ...concludeWith('build-failed', why), checkers }
   const history = History.from([
     {
       ...{ type: 'info', process: 'nemesis', f: 'observe', time: 5e9 },
@@ -94,14 +97,14 @@ test('a run whose image does not build says why, and that alone: nothing in it w
 })
 
 test('what was kept until a run failed is not told as what the system keeps', () => {
-  const failed = screen(register, { outcome: 'environment', problems: ['n1 ended'] })
+  const failed = screen(register, concludeWith('not-ready', 'n1 ended'))
   expect(failed.standing).toEqual({})
   expect(failed.found).toEqual(['linearizable: valid'])
   expect(screen(register).standing).toEqual({ kept: 'linearizable' })
 })
 
 test('a run that proves nothing says so in its headline', () => {
-  const { word, sentence } = screen(register, unknown('x; vacuous: no ok operation')).headline
+  const { word, sentence } = screen(register, concludeWith('vacuous', 'no ok operation')).headline
   expect(word).toBe('PROVES NOTHING')
   expect(sentence).toBe('etcd register: the run proves nothing: no ok operation')
 })
@@ -159,6 +162,6 @@ describe('the standing among the levels of consistency', () => {
   })
 
   test('of an unknown is not known', () => {
-    expect(standing(unknown('out of time'))).toEqual({})
+    expect(standing({ ...concludeWith('out-of-time', ''), checkers: {} })).toEqual({})
   })
 })

@@ -4,9 +4,10 @@
  * one.
  */
 import type { Stats } from '../../checkers/checker.ts'
+import { errorsOf, outcomeOfReason } from '../outcome.ts'
 import type { Placement } from '../run.ts'
 import { adviceFor } from './advice.ts'
-import { type Ending, endingOf, type Findings, neverStarted, subject, VACUOUS } from './findings.ts'
+import { type Findings, findVacuity, neverStarted, subject } from './findings.ts'
 import { found, type Headline, headline, passed, promised } from './headline.ts'
 import type { LogLine } from './log-excerpt.ts'
 import { line } from './text.ts'
@@ -25,17 +26,18 @@ const LINES_MAX = 50
 
 export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) => {
   const { run, verdict } = findings
-  const ending = endingOf(findings)
-  const isSettled = ending === 'valid' || ending === 'violation'
+  const { outcome } = verdict
+  const isSettled = outcome === 'valid' || outcome === 'violation'
   const isViolated = verdict.valid === false
   const hasStarted = !neverStarted(findings)
   return {
     /** The run, or the file that was judged. */
     title: line(run?.id ?? verdict.input, 120),
-    ending,
-    headline: shortHeadline(findings, ending),
+    outcome,
+    provesNothing: findVacuity(findings) !== undefined,
+    headline: shortHeadline(findings),
     /** What went wrong in the harness or the environment. */
-    problems: someLines(verdict.problems),
+    problems: someLines(errorsOf(verdict).map(({ message }) => message)),
     /** Why checkers could not decide. */
     reasons: hasStarted ? undecided(findings) : [],
     advice: isSettled ? [] : adviceFor(findings),
@@ -45,7 +47,7 @@ export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) =
     found: isSettled || isViolated || !hasStarted ? found(findings) : passed(findings),
     notes: someLines(notesOf(findings)),
     /** If the harness failed: the last lines that the nodes printed. */
-    lastLines: ending === 'failure' ? lastLines : [],
+    lastLines: outcome === 'error' ? lastLines : [],
     command: run && line(run.command, 10_000),
   }
 }
@@ -56,32 +58,32 @@ const someLines = (texts: readonly string[]): readonly string[] =>
 /** Without the warnings of the history that are problems already. */
 export const notesOf = ({ verdict, events }: Findings): readonly string[] => [
   ...verdict.notes,
-  ...events.warnings.filter((text) => !verdict.problems.some((one) => text.endsWith(line(one)))),
+  ...events.warnings.filter(
+    (text) => !errorsOf(verdict).some(({ message }) => text.endsWith(line(message))),
+  ),
 ]
 
-const shortHeadline = (findings: Findings, ending: Ending): Headline => {
+const shortHeadline = (findings: Findings): Headline => {
   const whole = headline(findings)
-  if (ending === 'vacuous') {
-    const { reason = '' } = findings.verdict
-    const why = line(reason.slice(reason.search(VACUOUS)).replace(VACUOUS, ''))
+  const vacuity = findVacuity(findings)
+  if (vacuity !== undefined) {
     const what = findings.run === undefined ? 'history' : 'run'
-    const sentence = `${subject(findings)}: the ${what} proves nothing: ${why}`
+    const sentence = `${subject(findings)}: the ${what} proves nothing: ${line(vacuity.message)}`
     return { word: 'PROVES NOTHING', tone: 'unsure', sentence }
   }
   // The problems below the headline have the whole text.
   const end = whole.sentence.indexOf(': ')
-  return ending === 'failure' && whole.sentence.length > 100 && end >= 0
+  return findings.verdict.outcome === 'error' && whole.sentence.length > 100 && end >= 0
     ? { ...whole, sentence: whole.sentence.slice(0, end) }
     : whole
 }
 
-const undecided = ({ verdict: { checkers, reason, problems } }: Findings): readonly string[] => {
-  const reasons = Object.entries(checkers).flatMap(([name, checker]) =>
-    checker.valid === 'unknown' ? [`${line(name, 60)}: ${checker.reason ?? 'no reason'}`] : [],
+const undecided = ({ verdict }: Findings): readonly string[] =>
+  someLines(
+    verdict.reasons
+      .filter((reason) => outcomeOfReason(reason) === 'unknown')
+      .map(({ checker, message }) => (checker ? `${line(checker, 60)}: ${message}` : message)),
   )
-  if (reasons.length > 0) return someLines(reasons)
-  return reason === undefined || problems.includes(reason) ? [] : someLines([reason])
-}
 
 /** From a checker that places histories among levels, or from the checkers of single levels. */
 export const standingOf = ({ verdict }: Findings): Standing => {

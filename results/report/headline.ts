@@ -3,8 +3,9 @@
  * sentence of their own; any other is named as the literature names it, with the checker's summary.
  */
 import { ownValue } from '../../checkers/shared/maps.ts'
+import { hasReason } from '../outcome.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
-import { type Findings, hasProgramFailed, knowsFaults, neverStarted, subject } from './findings.ts'
+import { type Findings, knowsFaults, neverStarted, subject } from './findings.ts'
 import { count, counted, line, listed } from './text.ts'
 
 export type Tone = 'good' | 'bad' | 'unsure' | 'broken'
@@ -18,7 +19,7 @@ export interface Headline {
 
 export const headline = (findings: Findings): Headline => {
   const { verdict } = findings
-  const problem = line(verdict.problems[0] ?? verdict.reason ?? 'no reason recorded')
+  const problem = line(verdict.reasons[0]?.message ?? 'no reason recorded')
   switch (verdict.outcome) {
     case 'violation': {
       const sentence = describeViolation(findings) + describePromise(findings)
@@ -26,18 +27,12 @@ export const headline = (findings: Findings): Headline => {
     }
     case 'valid':
       return { word: 'VALID', tone: 'good', sentence: describeValid(findings) }
-    case 'unknown': {
-      const reason = line(verdict.reason ?? verdict.problems[0] ?? 'no reason recorded')
-      return { word: 'UNKNOWN', tone: 'unsure', sentence: `${subject(findings)}: ${reason}` }
-    }
-    case 'environment':
-      return {
-        word: `${hasProgramFailed(findings) ? 'PROGRAM' : 'INFRASTRUCTURE'} FAILURE`,
-        tone: 'broken',
-        sentence: problem,
-      }
-    case 'malformed':
-      return { word: 'MALFORMED', tone: 'broken', sentence: `${line(verdict.input)}: ${problem}` }
+    case 'unknown':
+      return { word: 'UNKNOWN', tone: 'unsure', sentence: describeUnknown(findings) }
+    case 'error':
+      return hasReason(verdict, 'malformed-input')
+        ? { word: 'MALFORMED', tone: 'broken', sentence: `${line(verdict.input)}: ${problem}` }
+        : { word: 'INFRASTRUCTURE FAILURE', tone: 'broken', sentence: problem }
     case 'interrupted':
       return { word: 'INTERRUPTED', tone: 'unsure', sentence: describeInterrupted(findings) }
   }
@@ -70,12 +65,15 @@ const describePromise = ({ run, verdict: { placement, anomalies } }: Findings): 
     : ` (promised: ${model})`
 }
 
-const describeInterrupted = (findings: Findings): string => {
-  const { valid, reason } = findings.verdict
-  if (valid === false) return describeViolation(findings)
-  if (valid === true) return `until then, ${describeValid(findings)}`
-  return `${subject(findings)}: ${line(reason ?? 'stopped before the end')}`
+const describeUnknown = (findings: Findings): string => {
+  const messages = findings.verdict.reasons.map(({ message }) => message)
+  return `${subject(findings)}: ${line([...new Set(messages)].join('; '))}`
 }
+
+const describeInterrupted = (findings: Findings): string =>
+  findings.measures.operations > 0
+    ? `${subject(findings)}: no violation in the ${counted(findings.measures.operations, 'operation')} until then`
+    : `${subject(findings)}: stopped before the first operation`
 
 /** What the vendor promises, in the vendor's words. */
 export const promised = ({ run }: Findings): string =>
@@ -85,7 +83,7 @@ export const promised = ({ run }: Findings): string =>
 
 /** Each anomaly in the checker's words, or what every checker concluded. */
 export const found = (findings: Findings): readonly string[] => {
-  const { anomalies, checkers } = findings.verdict
+  const { anomalies, reasons } = findings.verdict
   if (neverStarted(findings)) return []
   const summaries = anomalies
     .slice(0, FOUND_MAX)
@@ -93,8 +91,8 @@ export const found = (findings: Findings): readonly string[] => {
   const left = anomalies.length - summaries.length
   if (left > 0) summaries.push(`and ${counted(left, 'more anomaly', 'more anomalies')}`)
   if (summaries.length > 0) return summaries
-  const undecided = Object.entries(checkers).flatMap(([name, { valid, reason }]) =>
-    valid === 'unknown' ? [`${line(name, 60)}: unknown, ${line(reason ?? '')}`] : [],
+  const undecided = reasons.flatMap(({ checker, message }) =>
+    checker === undefined ? [] : [`${line(checker, 60)}: unknown, ${line(message)}`],
   )
   return [...passed(findings), ...undecided]
 }

@@ -10,7 +10,7 @@ const verdict: VerdictRecord = {
     valid: true,
     outcome: 'valid',
     anomalies: [],
-    problems: [],
+    reasons: [],
     notes: [],
   },
   checkers: { eventual: { valid: true, stats: { convergenceMs: 250 } } },

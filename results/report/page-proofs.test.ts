@@ -25,7 +25,7 @@ const proofsOf = (
     history,
     {
       ...{ version: 1, input: 'x', valid: false, outcome: 'violation', checkers: {} },
-      ...{ problems: [], notes: [], ...change },
+      ...{ reasons: [], notes: [], ...change },
       anomalies: [{ checker: 'c', type: 't', summary: 's', ops: [], ...anomaly }],
     },
     readRunEvents(history),

@@ -24,9 +24,8 @@ const verdicts: Readonly<Record<RunRow['outcome'], readonly [string, (text: stri
   valid: ['valid', chalk.green],
   violation: ['VIOLATION', chalk.bold.red],
   unknown: ['unknown', chalk.yellow],
-  environment: ['infrastructure failure', chalk.magenta],
+  error: ['error', chalk.magenta],
   interrupted: ['interrupted', chalk.yellow],
-  malformed: ['malformed', chalk.magenta],
   unfinished: ['unfinished', chalk.cyan],
   damaged: ['damaged', chalk.magenta],
 }

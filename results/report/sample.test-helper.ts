@@ -6,7 +6,7 @@
 import { type EventInput, type History, HistoryBuilder } from '../../checkers/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
-import { runSpec } from '../run-spec.ts'
+import { parameterValues } from '../run-parameters.ts'
 
 export interface Sample {
   readonly run: RunRecord
@@ -196,7 +196,7 @@ const sampleVerdict = (workload: 'set' | 'register', history: History): VerdictR
       stats: { valid: true },
     },
     outcome: broken ? 'violation' : 'valid',
-    problems: [],
+    reasons: [],
     notes: [],
   }
 }
@@ -209,8 +209,14 @@ const sampleRecord = (workload: 'set' | 'register', cuts: readonly number[]): Ru
     id: `20260102T030405Z-${system}-${workload}`,
     startedAt: '2026-01-02T03:04:05.000Z',
     command: `schism test ${system} --workload ${workload} --faults partition --nodes 3 --time-limit 60 --rate 70 --seed 45100`,
-    ...runSpec.parse({ seed: 45100, concurrency: THREADS, rate: 70, operationTimeoutMs: 1000 }),
+    ...parameterValues.parse({
+      seed: 45100,
+      concurrency: THREADS,
+      rate: 70,
+      operationTimeoutMs: 1000,
+    }),
     system,
+    cluster: 'docker',
     systemVersion: workload === 'set' ? '7.0.15' : '3.4.23',
     options: workload === 'set' ? {} : { reads: 'linearizable' },
     workload,

@@ -1,60 +1,42 @@
-/** Cases and answers for tests of how cases are run. */
-
-import type { Outcome, RunRecord, VerdictRecord } from '../../../results/run.ts'
-import { runSpec } from '../../../results/run-spec.ts'
-import type { TestRequest } from '../../run/request.ts'
+/** Cases and results for tests of how cases are run. */
+import type { ReasonCode } from '../../../results/outcome.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import { loadCatalog } from '../../catalog.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import { makeVerdictRecord, withReasons } from '../../judge/record.ts'
+import { planRun } from '../../run/plan.ts'
 import type { Case } from '../case.ts'
-import type { CaseAnswer } from '../worker.ts'
 
-export const requestOf = (given: Partial<TestRequest> = {}): TestRequest => ({
-  ...runSpec.parse({ seed: 1 }),
-  system: 'raft',
-  faults: ['partition'],
-  seed: 7,
-  options: {},
-  ...given,
-})
+const planned = planRun(
+  { system: 'raft', workload: 'register', seed: 7, options: {} },
+  await loadCatalog(),
+)
 
-export const caseOf = (name: string, given: Partial<Case> = {}): Case => ({
+export const caseOf = (
+  name: string,
+  run: Partial<RunRecord> = {},
+  more: Partial<Case> = {},
+): Case => ({
   name,
   place: 'runs.0',
-  given: 'raft',
-  request: requestOf(),
-  cluster: 'docker',
-  workload: 'register',
+  run: { ...planned, ...run },
   faults: 'partition',
-  command: `npx schism test raft --seed 7`,
-  ...given,
+  ...more,
 })
 
-/** A run that ended so. */
-export const answerOf = (outcome: Outcome, given: Partial<VerdictRecord> = {}): CaseAnswer => {
-  const valid = outcome === 'violation' ? false : outcome === 'valid' ? true : 'unknown'
-  const anomaly = { type: 'stale-read', summary: 'stale', ops: [1, 2], checker: 'linearizable' }
-  const verdict: VerdictRecord = {
-    version: 1,
-    input: '',
-    valid,
-    anomalies: valid === false ? [anomaly] : [],
-    checkers: {},
-    outcome,
-    problems: outcome === 'environment' ? ['n1 was never ready'] : [],
-    notes: [],
-    ...given,
-  }
-  const run: Partial<RunRecord> = {
-    seed: 7,
-    command: 'npx schism test raft --seed 7',
-    systemVersion: '1',
-    workload: 'register',
-    environment: { 'image digest': 'sha256:1' },
-  }
+/** A run that ended with these reasons, and with a stale read if the first word is `violation`. */
+export const resultOf = (...words: readonly ('valid' | 'violation' | ReasonCode)[]): RunResult => {
+  const anomalies = [{ type: 'stale-read', summary: 'stale', ops: [1, 2] }] as const
+  const linearizable =
+    words[0] === 'violation' ? ({ valid: false, anomalies } as const) : ({ valid: true } as const)
+  const reasons = words.flatMap((code) =>
+    code === 'valid' || code === 'violation' ? [] : [{ code, message: code }],
+  )
   return {
-    kind: 'played',
+    verdict: withReasons(makeVerdictRecord('', { linearizable }), reasons),
+    run: planned,
     folder: '/nowhere/runs/1',
-    run: run as RunRecord,
-    verdict,
-    says: `it is ${outcome}`,
-    detail: 'a report',
+    report: { text: 'a report', says: `it is ${words[0]}` },
+    tookMs: 1,
   }
 }

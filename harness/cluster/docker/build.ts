@@ -60,7 +60,7 @@ export const buildImage = async (
   } catch (error) {
     signal.throwIfAborted()
     const why = findBuildError(output.join('')) ?? messageOf(error)
-    throw new EnvironmentError(`image ${name} does not build: ${why}`)
+    throw new EnvironmentError(`image ${name} does not build: ${why}`, 'build-failed')
   }
   const id = await imageId(engine, name)
   if (id === undefined) throw new EnvironmentError(`image ${name} was built but is not there`)

@@ -7,10 +7,13 @@ import { isAlive, ownController } from './labels.ts'
 
 const prefix = 'schism-'
 
+/** Makes a folder that the caller removes with `removeFolder`. */
+export const makeTempFolder = (): Promise<string> =>
+  mkdtemp(join(tmpdir(), `${prefix}${ownController().replace(':', '-')}-`))
+
 /** Gives a new folder to `use` and removes it afterwards, whatever happened. */
 export const withTempFolder = async <T>(use: (folder: string) => Promise<T>): Promise<T> => {
-  const owner = ownController().replace(':', '-')
-  const folder = await mkdtemp(join(tmpdir(), `${prefix}${owner}-`))
+  const folder = await makeTempFolder()
   try {
     return await use(folder)
   } finally {
@@ -33,7 +36,7 @@ export const cleanTempFolders = async (all: boolean): Promise<readonly string[]>
 }
 
 /** Unmounts what is mounted inside first: a killed debootstrap leaves /proc there. */
-const removeFolder = async (folder: string): Promise<void> => {
+export const removeFolder = async (folder: string): Promise<void> => {
   const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '')
   const points = mounts.split('\n').map((line) => line.split(' ')[1] ?? '')
   const inside = points.filter((point) => point.startsWith(`${folder}/`)).toReversed()

@@ -43,7 +43,7 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
         <strong>{number(campaign.runs)}</strong> runs in {duration(campaign.tookMs)},{' '}
         <strong>{number(campaign.runsAnHour)}</strong> runs per hour: {number(outcomes.valid)}{' '}
         valid, {number(outcomes.violation)} violations, {number(outcomes.unknown)} unknown,{' '}
-        {number(outcomes.failed)} failed. {number(campaign.repeats)} further runs repeated findings.
+        {number(outcomes.error)} failed. {number(campaign.repeats)} further runs repeated findings.
       </p>
       <h2>Findings by cause</h2>
       {findings.length === 0 ? <p>None so far.</p> : null}

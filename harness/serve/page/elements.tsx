@@ -9,9 +9,8 @@ export const outcomeSigns: Readonly<Record<RunRow['outcome'], string>> = {
   valid: '✓',
   violation: '✗',
   unknown: '?',
-  environment: '⚠',
+  error: '⚠',
   interrupted: '‖',
-  malformed: '⚠',
   unfinished: '…',
   damaged: '⚠',
 }

@@ -1,5 +1,7 @@
 /** One run: its settings, its verdict or its progress, and its files. */
+
 import { useState } from 'preact/hooks'
+import { errorsOf } from '../../../results/outcome.ts'
 import { FactList, LineList } from '../../../results/report/page/elements.tsx'
 import { count } from '../../../results/report/text.ts'
 import { type RunDetails, request, useRequest } from './api.ts'
@@ -27,7 +29,7 @@ const Details = ({ details, reload }: DetailsProps) => {
   const { row, run, verdict, missing, files, changes } = details
   const folder = `/runs/${encodeURIComponent(row.id)}`
   const isUnfinished = row.outcome === 'unfinished'
-  const problems = [...(verdict?.problems ?? []), ...missing]
+  const problems = [...(verdict ? errorsOf(verdict) : []).map(({ message }) => message), ...missing]
   return (
     <>
       <h1>
@@ -57,7 +59,8 @@ const Details = ({ details, reload }: DetailsProps) => {
         <>
           <h2>Checkers</h2>
           <LineList
-            texts={Object.entries(verdict.checkers).map(([name, { valid, reason }]) => {
+            texts={Object.entries(verdict.checkers).map(([name, { valid }]) => {
+              const reason = verdict.reasons.find(({ checker }) => checker === name)?.message
               const result = valid === 'unknown' ? valid : valid ? 'valid' : 'violation'
               return `${name}: ${result}${reason === undefined ? '' : `, ${reason}`}`
             })}

@@ -6,9 +6,9 @@ import { execFileSync } from 'node:child_process'
 import { openSync, readdirSync, readFileSync, readSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Catalog } from '../../catalog.ts'
+import { classifyError } from '../../classify-error.ts'
 import { realClock } from '../../clock.ts'
 import { type RunningCluster, realEnvironment } from '../../cluster/cluster.ts'
-import { messageOf } from '../../errors.ts'
 import type { System } from '../../plugin/system.ts'
 import { TestRun } from '../../run/test-run.ts'
 import { type GuestMessage, type Job, mailboxLayout, type Setup } from '../protocol.ts'
@@ -65,7 +65,7 @@ export const runGuest = async (given: System, plugIns: Catalog): Promise<void> =
     const catalog = { ...plugIns, systems: new Map([[setup.systemName, system]]) }
     await runJob(mailbox, { cluster, disturber, catalog })
   } catch (error) {
-    mailbox.send({ problem: messageOf(error) })
+    mailbox.send({ problem: classifyError(error, 'infrastructure') })
   }
   switchOff()
 }
@@ -89,7 +89,8 @@ const runJob = async (mailbox: GuestMailbox, prepared: Prepared): Promise<void> 
   const { run, disturbance } = mailbox.readJob()
   const stopEvent = mailbox.readInteger(mailboxLayout.requests)
   const giveUp = (): void => {
-    mailbox.send({ problem: `the run had not ended ${OVERTIME_S} s after its time limit` })
+    const message = `the run had not ended ${OVERTIME_S} s after its time limit`
+    mailbox.send({ problem: { code: 'run-timeout', message } })
     switchOff()
   }
   setTimeout(giveUp, (run.timeLimitS + OVERTIME_S) * 1000)

@@ -13,6 +13,7 @@ export const caseOf = (given: Partial<CaseRecord> = {}): CaseRecord => ({
   command: 'npx schism test raft --workload register --faults partition --seed 4',
   result: 'passed',
   outcome: 'valid',
+  reasons: [],
   code: 0,
   says: 'raft register: linearizable over 991 operations, through 1 fault',
   tookMs: 1234,
@@ -33,13 +34,20 @@ export const ended = {
   },
   error: {
     result: 'error',
-    outcome: 'environment',
+    outcome: 'error',
+    reasons: [{ code: 'not-ready', message: 'n1 was never ready' }],
     code: 253,
     says: 'n1 was never ready',
     retried: ['n1 was never ready'],
   },
   unknown: { result: 'unknown', outcome: 'unknown', code: 2, says: 'out of time' },
-  'not-run': { result: 'not-run', outcome: 'not-run', code: 2, says: 'not run: no time' },
+  'not-run': {
+    result: 'not-run',
+    outcome: 'unknown',
+    reasons: [{ code: 'not-run', message: 'no time' }],
+    code: 2,
+    says: 'not run: no time',
+  },
 } satisfies Record<string, Partial<CaseRecord>>
 
 export const recordOf = (
@@ -114,6 +122,11 @@ export const anyRecord: fc.Arbitrary<CiRecord> = fc
           result,
         }),
       ),
-      { problems: cases.slice(0, 1).map(({ text }) => text[3]!), host: cases[0]?.text[1] ?? '' },
+      {
+        problems: cases
+          .slice(0, 1)
+          .map(({ text }) => ({ code: 'infrastructure', message: text[3]! })),
+        host: cases[0]?.text[1] ?? '',
+      },
     ),
   )

@@ -11,7 +11,7 @@ import { loadCatalog, loadPlugIn } from '../../../harness/catalog.ts'
 import { explainViolation } from '../../../harness/judge/explanation.ts'
 import { findNotesIn } from '../../../harness/judge/node-logs.ts'
 import { planWorkload } from '../../../harness/judge/plan-workload.ts'
-import { makeVerdictRecord } from '../../../harness/judge/record.ts'
+import { makeVerdictRecord, withNotes } from '../../../harness/judge/record.ts'
 import { planRun } from '../../../harness/run/plan.ts'
 import type { RunRequest } from '../../../harness/run/request.ts'
 import { readHistory } from '../../formats/read.ts'
@@ -83,6 +83,9 @@ const judged = async (
   const verdicts = Object.entries(checkers).map(
     ([name, check]) => [name, check(history, unlimited)] as const,
   )
-  const verdict = makeVerdictRecord(`results/runs/${run.id}`, Object.fromEntries(verdicts), notes)
+  const verdict = withNotes(
+    makeVerdictRecord(`results/runs/${run.id}`, Object.fromEntries(verdicts)),
+    notes,
+  )
   return explainViolation(verdict, checkers, history, unlimited)
 }

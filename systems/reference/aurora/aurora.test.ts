@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
 import type { Storage } from '../../../harness/index.ts'
 import { complaints, drawRun, playRun, targetsOf } from '../../../harness/testing/trials.ts'
+import { errorsOf } from '../../../results/outcome.ts'
 import { Segment } from './segment.ts'
 import { execute } from './statements.ts'
 import { type LogRecord, lastValid, reachedByQuorum } from './volume.ts'
@@ -23,7 +24,7 @@ describe('aurora', () => {
     ]
     const run = drawRun(target({}, { nodes: 9, workload: 'set' }), 1)
     const { outcome, simulated } = await playRun({ ...run, schedule: { episodes } })
-    expect(simulated.problems).toEqual([])
+    expect(errorsOf(simulated.verdict)).toEqual([])
     expect(outcome).toBe('valid')
   })
 })

@@ -1,4 +1,5 @@
 /** The panels of the report in a browser, on runs that schism recorded and on the ways in which a run can end. */
+
 import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { unlimited } from '../../../../checkers/checker.ts'
@@ -7,6 +8,7 @@ import { listAppend } from '../../../../checkers/list-append.ts'
 import { set } from '../../../../checkers/set.ts'
 import { historiesOf } from '../../../../checkers/testing/transactions.ts'
 import { makeVerdictRecord } from '../../../../harness/judge/record.ts'
+import { conclude, concludeWith } from '../../../outcome.ts'
 import { htmlReport } from '../../html.ts'
 import { logExcerpt } from '../../log-excerpt.ts'
 import type { PageInput } from '../../page-data.ts'
@@ -197,7 +199,7 @@ test('transactions in a cycle are a graph with the reasons on its edges', async 
   const history = historiesOf('list-append').concurrent('ax1ry1', 'ax2ay1', 'rx12ry1')
   const found = listAppend('serializable')(history, unlimited)
   const { run } = sampleRun('set')
-  await open({ run, history, verdict: makeVerdictRecord('x', { 'list-append': found }, []) })
+  await open({ run, history, verdict: makeVerdictRecord('x', { 'list-append': found }) })
   expect(await page.locator('.graph .edge-name').allTextContents()).toEqual(['wr', 'ww'])
   expect(await page.locator('.graph .node text').allTextContents()).toEqual([
     'T1  txn append x 2 · append y 1',
@@ -236,7 +238,7 @@ test('whatever a system answers and its nodes print is text in every panel', asy
   const index = [...history.operations()].map(({ invoke }) => invoke.index)
   const { run } = sampleRun('set')
   const edge = (from: number, to: number) => ({ from, to, relation: nasty, why: nasty })
-  const verdict = makeVerdictRecord('x', { set: set(history, unlimited) }, [nasty])
+  const verdict = { ...makeVerdictRecord('x', { set: set(history, unlimited) }), notes: [nasty] }
   const anomaly = {
     ...{ type: nasty, summary: nasty, checker: nasty, ops: index, elements: [nasty, nasty] },
     edges: [edge(index[0]!, index[3]!), edge(index[3]!, index[0]!)],
@@ -253,7 +255,12 @@ test('whatever a system answers and its nodes print is text in every panel', asy
     run: odd,
     history,
     logs,
-    verdict: { ...verdict, outcome: 'violation', anomalies, problems: [nasty] },
+    verdict: {
+      ...verdict,
+      outcome: 'violation',
+      anomalies,
+      reasons: [{ code: 'infrastructure', message: nasty }],
+    },
   })
   await expect.poll(() => texts('#logs .log-line'), patience).toHaveLength(3)
   await expect.poll(() => texts('#errors tbody tr'), patience).toHaveLength(1)
@@ -270,27 +277,20 @@ describe('a run without a verdict', () => {
   const order = (): Promise<string[]> => texts('#verdict h2')
 
   test('that is unknown says why and what to do, before anything else', async () => {
-    const checkers = {
-      linearizable: { valid: 'unknown', reason: 'out of time: the budget is 60 s' },
-    } as const
-    const reason = checkers.linearizable.reason
-    await open({
-      run,
-      history,
-      verdict: { ...verdict, valid: 'unknown', outcome: 'unknown', reason, checkers },
-    })
+    const late = concludeWith('out-of-time', 'out of time: the limit is 60 s')
+    await open({ run, history, verdict: { ...verdict, valid: 'unknown', ...late } })
     expect(await page.textContent('.badge')).toBe('UNKNOWN')
     expect(await order()).toEqual(['Why there is no verdict', 'What to do'])
-    expect(await page.textContent('.advice')).toContain('--budget 10m')
+    expect(await page.textContent('.advice')).toContain('--check-timeout 10m')
     expect(complaints).toEqual([])
   })
 
   test('that proves nothing is not taken for a valid one', async () => {
-    const reason = 'vacuous: the fault partition #1 had no effect: 0 of 4 links were cut'
+    const reason = 'the fault partition #1 had no effect: 0 of 4 links were cut'
     await open({
       run,
       history,
-      verdict: { ...verdict, valid: 'unknown', outcome: 'unknown', reason },
+      verdict: { ...verdict, valid: 'unknown', ...concludeWith('fault-without-effect', reason) },
     })
     expect(await page.textContent('.badge')).toBe('PROVES NOTHING')
     expect(await order()).toEqual(['Why this run proves nothing', 'What to do'])
@@ -303,7 +303,15 @@ describe('a run without a verdict', () => {
       { node: 'n2', number: 1, at: 3e9, text: 'panic: <b>no</b> space left', trouble: true },
     ] as const
     const logs = [{ node: 'n2', total: 1, unreadBytes: 0, lines }]
-    await open({ run, history, logs, verdict: { ...verdict, outcome: 'environment', problems } })
+    await open({
+      run,
+      history,
+      logs,
+      verdict: {
+        ...verdict,
+        ...conclude(problems.map((message) => ({ code: 'not-ready', message }))),
+      },
+    })
     expect(await page.textContent('.badge')).toBe('INFRASTRUCTURE FAILURE')
     expect(await order()).toEqual(['Harness problems', 'Last lines of the nodes', 'What to do'])
     expect(await texts('.reasons:first-of-type li')).toEqual(problems)

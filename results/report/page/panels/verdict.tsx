@@ -16,7 +16,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
   const { headline, standing, figures, notes } = page
   const [proof, ...others] = page.proofs
   const drawn = proof?.drawing === undefined ? undefined : proof
-  const isSettled = page.ending === 'valid' || page.ending === 'violation'
+  const isSettled = page.outcome === 'valid' || page.outcome === 'violation'
   const reasons = <Reasons {...page} />
   const claims = [
     { name: 'Promised', text: page.promised },
@@ -80,11 +80,11 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
 type Page = PanelProps['data']['page']
 
 /** Whether elements were lost: then the first screen shows how many, and when they had been added. */
-export const showsLoss = ({ ending, fates }: Page): boolean =>
-  ending === 'violation' && fates !== undefined && fates.totals.lost > 0
+export const showsLoss = ({ outcome, fates }: Page): boolean =>
+  outcome === 'violation' && fates !== undefined && fates.totals.lost > 0
 
 /** Why there is no verdict, or what went wrong besides it, and what to do. */
-const Reasons = ({ ending, reasons, lastLines, advice, problems }: Page) => {
+const Reasons = ({ outcome, provesNothing, reasons, lastLines, advice, problems }: Page) => {
   const block = (title: string, isShown: boolean, content: ComponentChildren, name = 'reasons') =>
     isShown ? (
       <div class={name}>
@@ -93,11 +93,8 @@ const Reasons = ({ ending, reasons, lastLines, advice, problems }: Page) => {
       </div>
     ) : null
   const rows = lastLines.map((one) => <LogRow key={`${one.node} ${one.number}`} {...one} />)
-  const titles: Partial<Record<Page['ending'], string>> = {
-    unknown: 'Why there is no verdict',
-    vacuous: 'Why this run proves nothing',
-  }
-  const title = titles[ending] ?? 'Undecided'
+  const undecided = outcome === 'unknown' ? 'Why there is no verdict' : 'Undecided'
+  const title = provesNothing ? 'Why this run proves nothing' : undecided
   return (
     <>
       {block('Harness problems', problems.length > 0, <LineList texts={problems} />)}

@@ -1,0 +1,70 @@
+/** Creates the record of a case from its run. */
+import { relative } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import { type CaseRecord, resultOf } from '../../results/ci/record.ts'
+import { defined } from '../../results/defined.ts'
+import { type Conclusion, conclude, exitCodeOf, type Reason } from '../../results/outcome.ts'
+import { describeResult, type RunResult } from '../executor/executor.ts'
+import { concludeRuns, type Summary } from '../judge/conclusions.ts'
+import type { Case } from './case.ts'
+
+/** The fields of a case that follow from its conclusion. */
+export const conclusionFields = ({ outcome, reasons }: Conclusion) => ({
+  outcome,
+  reasons,
+  result: resultOf({ outcome, reasons }),
+  code: exitCodeOf([{ outcome, reasons }]),
+})
+
+/** What a case's run means. A finding of a correct build passes if its run is valid. */
+export const concludeCase = ({ run, finding }: Case, { verdict }: RunResult): Summary => {
+  const summary = concludeRuns([verdict], run.expect)
+  const isGone = finding !== undefined && run.expect === undefined && summary.outcome === 'valid'
+  return isGone ? { ...summary, expected: 'no longer reproduces' } : summary
+}
+
+/** @param folder the path of the run is relative to this one; absent: it stays as it is */
+export const recordCase = (
+  one: Case,
+  result: RunResult,
+  folder?: string,
+  summary = concludeCase(one, result),
+): CaseRecord => {
+  const { run = one.run, report } = result
+  const detail =
+    summary.outcome === 'valid' ? undefined : report && stripVTControlCharacters(report.text)
+  return {
+    ...describeCase({ ...one, run }),
+    ...conclusionFields(summary),
+    says: describeResult(result),
+    ...defined({
+      proofFaults: report?.proofFaults,
+      expected: summary.expected,
+      detail,
+      run:
+        result.folder && (folder === undefined ? result.folder : relative(folder, result.folder)),
+    }),
+    tookMs: Math.round(result.tookMs),
+    retried: [],
+    environment: result.run ? { version: run.systemVersion, ...run.environment } : {},
+  }
+}
+
+/** The record of a case that never started, or that was stopped without a result. */
+export const recordCaseNotRun = (
+  one: Case,
+  says: string,
+  more: readonly Reason[] = [],
+): CaseRecord => ({
+  ...describeCase(one),
+  ...conclusionFields(conclude([...more, { code: 'not-run', message: says }])),
+  says,
+  tookMs: 0,
+  retried: [],
+  environment: {},
+})
+
+const describeCase = ({ name, place, faults, run }: Case) => {
+  const { system, workload, cluster, seed, command } = run
+  return { name, place, system, workload, faults, cluster, seed, command }
+}

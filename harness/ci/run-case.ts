@@ -1,0 +1,44 @@
+/** Executes one case. A finding gets further seeds, because after a change of the code its own may no longer show it. */
+import type { Executor, Job, RunResult } from '../executor/executor.ts'
+import { measureReproduction, withSeeds } from '../executor/reproduction.ts'
+import { isSeeded } from '../minimize/finding.ts'
+import { backends } from '../run/backends.ts'
+import { listChangedInputs } from '../vm/machine.ts'
+import type { Case } from './case.ts'
+import { concludeCase } from './case-record.ts'
+
+/** Seeds for a finding, its own included. In the machine, each takes a quarter of a minute or more. */
+const SEEDS = { inMemory: 48, machine: 8 }
+
+export const runCase = async (
+  one: Case,
+  executor: Pick<Executor, 'run' | 'backlog'>,
+  signal: AbortSignal,
+): Promise<RunResult> => {
+  const { run, finding } = one
+  const job: Job = { spec: run, keep: 'unless-valid', command: run.command }
+  const own = await executor.run(job, signal)
+  if (finding === undefined) return own
+  // A seeded bug must show its anomalies and no others. In a correct build, any violation counts.
+  const isShown = (result: RunResult): boolean =>
+    result.verdict.outcome === 'violation' &&
+    (!isSeeded(finding) || concludeCase(one, result).outcome === 'valid')
+  if (isShown(own) || ['error', 'interrupted'].includes(own.verdict.outcome)) return own
+  const seeds: number[] = []
+  await measureReproduction({
+    executor,
+    jobs: withSeeds({ spec: run, keep: 'never' }, countSeeds(one, own) - 1, 1),
+    isEnough: () => seeds.length > 0,
+    onResult: (result, { spec }) => void (isShown(result) && seeds.push(spec.seed)),
+    signal,
+  })
+  if (seeds.length === 0) return own
+  return executor.run({ spec: { ...run, seed: Math.min(...seeds) }, keep: 'unless-valid' }, signal)
+}
+
+/** In the machine, the same inputs give the same run, so other seeds are tried only if the inputs have changed. */
+const countSeeds = ({ run, finding }: Case, own: RunResult): number => {
+  if (backends[run.cluster].isInMemory) return SEEDS.inMemory
+  const changed = listChangedInputs(finding?.machine?.inputs, own.run?.machine?.inputs)
+  return changed.length > 0 ? SEEDS.machine : 1
+}

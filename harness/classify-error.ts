@@ -1,0 +1,22 @@
+/** The one place where a thrown value becomes a reason with a code, and so an exit code. */
+import { FormatError } from '../results/formats/format-error.ts'
+import type { Reason, ReasonCode } from '../results/outcome.ts'
+import { DiskError, StoreError } from '../results/store.ts'
+import { EnvironmentError, Interrupted, messageOf, UsageError } from './errors.ts'
+
+/**
+ * The reason that a thrown value stands for.
+ * @param otherwise the code of an error that schism did not foresee
+ */
+export const classifyError = (error: unknown, otherwise: ReasonCode = 'bug'): Reason => ({
+  code: findReasonCode(error) ?? otherwise,
+  message: messageOf(error),
+})
+
+const findReasonCode = (error: unknown): ReasonCode | undefined => {
+  if (error instanceof Interrupted) return 'interrupted'
+  if (error instanceof EnvironmentError) return error.kind
+  if (error instanceof DiskError || Object(error).code === 'ENOSPC') return 'disk-full'
+  if (error instanceof FormatError) return 'malformed-input'
+  return error instanceof UsageError || error instanceof StoreError ? 'usage' : undefined
+}

@@ -1,0 +1,19 @@
+/** How `schism hunt` and `schism shrink` print a minimized run. */
+import { describeShare } from '../../results/violation-share.ts'
+import type { Minimized } from '../minimize/minimize.ts'
+import { describeSize } from '../minimize/size.ts'
+
+export const describeMinimized = ({ report, record, repeated, savedTo }: Minimized): string =>
+  [
+    report.text,
+    '',
+    `minimized: ${describeSize(record.before)} -> ${describeSize(record.after)}`,
+    ...(repeated ? [describeShare(repeated, 'the minimized run showed the anomaly')] : []),
+    ...(savedTo === undefined ? [] : [`saved to ${savedTo}`]),
+  ].join('\n')
+
+/** The fields of the JSON document. */
+export const minimizedDocument = (minimized: Minimized): object => {
+  const { folder, record, verdict, candidates, savedTo, repeated } = minimized
+  return { folder, hunt: record, results: [verdict], candidates, finding: savedTo, repeated }
+}

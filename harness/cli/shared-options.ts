@@ -1,0 +1,184 @@
+/** Options that several commands have. Each is declared once, so that it means the same everywhere. */
+import { resolve } from 'node:path'
+import { defined } from '../../results/defined.ts'
+import { formatNames, type ReadOptions } from '../../results/formats/format.ts'
+import { DEFAULT_STORE } from '../../results/store.ts'
+import { UsageError } from '../errors.ts'
+import { type CheckLimits, DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
+import type { CommandOption, CommandOptions, Values } from './command.ts'
+
+/** A time limit of up to 24 days, the longest that a timer supports. */
+export const timeLimit = { type: 'duration', unit: 'ms', min: 1, max: 24 * 86_400_000 } as const
+
+export const storeOption = {
+  store: { type: 'text', summary: 'folder with all runs', default: DEFAULT_STORE, group: 'output' },
+} as const satisfies CommandOptions
+
+export const storeOf = ({ store }: Values<typeof storeOption>): string => resolve(store)
+
+export const runArgument = {
+  type: 'text',
+  summary:
+    'ID of a run or a part of it, latest, the folder of a run or a finding, a finding of a campaign (F1), or a known bug',
+  isRequired: true,
+} as const satisfies CommandOption
+
+export const budgetOption = {
+  ...timeLimit,
+  summary: 'time limit for the command, such as 10m; only minimizing (--shrink) comes on top',
+  group: 'execution',
+} as const satisfies CommandOption
+
+export const runsOption = {
+  type: 'integer',
+  min: 1,
+  max: 2 ** 28,
+  summary: 'number of runs',
+  alias: 'repeat',
+  group: 'execution',
+} as const satisfies CommandOption
+
+export const seedsOption = {
+  type: 'text',
+  summary: 'one run for each seed of a range, such as 1..1000',
+  group: 'execution',
+} as const satisfies CommandOption
+
+/** @throws UsageError */
+export const parseSeeds = (text: string): { readonly first: number; readonly count: number } => {
+  const [, from, to = from] = /^(\d+)(?:\.\.(\d+))?$/.exec(text) ?? []
+  if (from === undefined || Number(to) >= 2 ** 31)
+    throw new UsageError(`--seeds ${text}: expected FROM..TO, such as 1..1000`)
+  if (Number(to) < Number(from))
+    throw new UsageError(`--seeds ${text}: the end is smaller than the start`)
+  return { first: Number(from), count: Number(to) - Number(from) + 1 }
+}
+
+export const minimizeOptions = {
+  shrink: {
+    ...timeLimit,
+    summary: 'time limit for minimizing a violation',
+    usually: '60s; in containers 5m, in the vm 15m',
+    group: 'search',
+  },
+  keep: {
+    type: 'text',
+    summary: 'also save the minimized run in this folder of findings',
+    group: 'search',
+  },
+} as const satisfies CommandOptions
+
+export const junitOption = {
+  junit: {
+    type: 'text',
+    summary: 'also write the results to this file as JUnit XML',
+    group: 'output',
+  },
+} as const satisfies CommandOptions
+
+export const checkOptions = {
+  'check-timeout': {
+    ...timeLimit,
+    summary: 'time limit for checking one history; after it the verdict is unknown',
+    usually: '60s',
+    group: 'execution',
+  },
+  memory: {
+    type: 'size',
+    min: 2 ** 20,
+    max: 2 ** 40,
+    summary: 'memory limit for checking one history; beyond it the verdict is unknown',
+    default: DEFAULT_CHECK_LIMITS.memoryBytes,
+    group: 'execution',
+  },
+} as const satisfies CommandOptions
+
+export const checkLimitsOf = (args: Values<typeof checkOptions>): CheckLimits => ({
+  timeoutMs: args['check-timeout'] ?? DEFAULT_CHECK_LIMITS.timeoutMs,
+  memoryBytes: args.memory,
+})
+
+export const queueOption = {
+  queue: {
+    type: 'text',
+    summary:
+      'Redis of a queue, redis://HOST:PORT, whose workers execute the runs; without an address: $SCHISM_QUEUE, or a ' +
+      'new Redis and a worker here',
+    mayBeBare: true,
+    group: 'execution',
+  },
+} as const satisfies CommandOptions
+
+/** Undefined without `--queue`; empty if neither it nor `SCHISM_QUEUE` has an address. */
+export const queueAddressOf = ({ queue }: Values<typeof queueOption>): string | undefined =>
+  queue === '' ? (process.env.SCHISM_QUEUE ?? '') : queue
+
+export const jobsOption = {
+  jobs: {
+    type: 'integer',
+    min: 1,
+    max: 256,
+    summary: 'runs at the same time',
+    usually: 'one per core; in real time 1',
+    group: 'execution',
+  },
+} as const satisfies CommandOptions
+
+/** Options of the system and the workload. */
+export const plugInOptions = {
+  bug: { type: 'text', summary: 'seeded bug to build in; short for --option bug=', group: 'run' },
+  option: {
+    type: 'text',
+    summary: 'name=value: option of the system or the workload (see "schism list")',
+    alias: 'o',
+    repeats: 'option',
+    group: 'run',
+  },
+} as const satisfies CommandOptions
+
+/** Parses `name=value` pairs. @throws UsageError for anything else */
+export const parsePairs = (pairs: readonly string[]): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    pairs.map((pair) => {
+      const at = pair.indexOf('=')
+      if (at < 1) throw new UsageError(`--option ${pair}: expected name=value`)
+      return [pair.slice(0, at), pair.slice(at + 1)]
+    }),
+  )
+
+export const plugInOptionsOf = ({ option, bug }: Values<typeof plugInOptions>) => ({
+  ...parsePairs(option),
+  ...defined({ bug }),
+})
+
+/** Options for reading history files. */
+export const readOptions = {
+  format: {
+    type: 'choice',
+    choices: formatNames,
+    summary: 'format of the files',
+    usually: 'detected',
+  },
+  independent: {
+    type: 'flag',
+    summary: 'every value is [key value], as in jepsen.independent; default: detected',
+  },
+  'sort-by-time': {
+    type: 'flag',
+    summary: 'sort events by time instead of by line, for merged logs of several clients',
+  },
+} as const satisfies CommandOptions
+
+export const readOptionsOf = (args: Values<typeof readOptions>): ReadOptions => ({
+  ...defined({ format: args.format, independent: args.independent }),
+  ...(args['sort-by-time'] && { sortByTime: true }),
+})
+
+export const planOption = {
+  plan: {
+    type: 'text',
+    summary:
+      'file with the schedule: handwritten, or of a run (run.json, executed.json) or a finding (plan.json)',
+    group: 'faults',
+  },
+} as const satisfies CommandOptions

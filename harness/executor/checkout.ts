@@ -1,0 +1,53 @@
+/** Checks out and builds commits of the repository in the working directory, in a temporary clone. */
+import { existsSync, realpathSync, symlinkSync } from 'node:fs'
+import { join, relative, resolve } from 'node:path'
+import { execa } from 'execa'
+import { makeTempFolder, removeFolder } from '../cluster/docker/temp-folder.ts'
+import { EnvironmentError, messageOf, UsageError } from '../errors.ts'
+import type { Commit } from './executor.ts'
+
+/** @throws UsageError with git's own message */
+export const git = async (...args: readonly string[]): Promise<string> => {
+  const { failed, stdout, stderr, shortMessage } = await execa('git', args, { reject: false })
+  if (!failed) return stdout
+  throw new UsageError(`--commits: ${(stderr || shortMessage)!.split('\n')[0]}`)
+}
+
+/** One clone serves all commits, so that a build can reuse what the one before has made. */
+export class Checkout {
+  private folder: string | undefined
+
+  /**
+   * @returns the folder of the clone that corresponds to the working directory
+   * @throws EnvironmentError if the commit does not build; UsageError if git does not know it
+   */
+  async switchTo({ hash, build }: Commit, signal: AbortSignal): Promise<string> {
+    const root = await git('rev-parse', '--show-toplevel')
+    if (this.folder === undefined) {
+      this.folder = await makeTempFolder()
+      await git('clone', '--quiet', '--shared', '--no-checkout', root, this.folder)
+    }
+    await git('-C', this.folder, 'checkout', '--quiet', '--force', '--detach', hash)
+    const here = relative(root, realpathSync('.'))
+    const cwd = join(this.folder, here)
+    if (!existsSync(cwd)) throw new EnvironmentError(`it has no folder ${here}`, 'build-failed')
+    if (build !== undefined) await runBuild(build, cwd, signal)
+    // A system's TypeScript file imports schism and its driver from there.
+    else if (existsSync('node_modules') && !existsSync(join(cwd, 'node_modules')))
+      symlinkSync(resolve('node_modules'), join(cwd, 'node_modules'))
+    return cwd
+  }
+
+  async remove(): Promise<void> {
+    if (this.folder !== undefined) await removeFolder(this.folder)
+  }
+}
+
+const runBuild = async (command: string, cwd: string, signal: AbortSignal): Promise<void> => {
+  const options = { cwd, shell: true, all: true, reject: false, cancelSignal: signal } as const
+  const { failed, all, exitCode } = await execa(command, options)
+  signal.throwIfAborted()
+  if (!failed) return
+  const lastLines = messageOf(all.split('\n').slice(-3).join('\n'))
+  throw new EnvironmentError(`the build ended with ${exitCode}: ${lastLines}`, 'build-failed')
+}

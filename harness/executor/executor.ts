@@ -1,0 +1,111 @@
+/**
+ * The executor is the only way to run. It takes a specification and returns a result, on this machine (`local.ts`) or
+ * on the workers of a queue (`../queue/executor.ts`). Tests, hunts, campaigns, CI, the minimizer and bisection differ
+ * only in which specifications they send, and in what they conclude from the results.
+ */
+import type { Reason } from '../../results/outcome.ts'
+import type { RunRecord, RunSpec, VerdictRecord } from '../../results/run.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
+import type { ExecutedSchedule } from '../../results/schedule.ts'
+import { recordUnjudged } from '../../results/unjudged.ts'
+import type { Activity } from '../judge/activity.ts'
+import type { CheckLimits } from '../judge/limits.ts'
+import type { ReportText } from '../judge/report.ts'
+import { backends } from '../run/backends.ts'
+import type { Progress } from '../run/progress.ts'
+import type { Requests } from '../vm/job.ts'
+import type { MachineOptions } from '../vm/machine.ts'
+
+/** A commit of the repository in the working directory, and the shell command that builds it. */
+export interface Commit {
+  readonly hash: string
+  readonly build?: string
+}
+
+/** Shows a run while it takes place. */
+export interface Watcher {
+  readonly progress?: Progress
+  /** Stops the deterministic machine for a look inside, or shows how its snapshot is made. */
+  readonly machine?: MachineOptions
+}
+
+/** A run to execute. It is plain data, and may cross processes and machines. */
+export interface Job {
+  readonly spec: RunSpec
+  /**
+   * Which files stay in the store. With `unless-valid`, a valid run keeps only its record, its verdict and the text of
+   * its report. With `never`, a simulation stays in memory.
+   */
+  readonly keep: 'always' | 'unless-valid' | 'never'
+  /** The command that repeats the run; absent: `schism replay` with its folder. */
+  readonly command?: string
+  /** One of many runs of a system: the result has its `activity`, and containers are used again where that is safe. */
+  readonly isSearch?: boolean
+  /** Replaces the executor's limits for the checkers. */
+  readonly limits?: Partial<CheckLimits>
+  /** Runs the user's files as they are at this commit. Jobs for two commits must not overlap. */
+  readonly commit?: Commit
+  /** In the deterministic machine: continues with another disturbance from this moment on. */
+  readonly branch?: NonNullable<Requests['branch']>
+}
+
+export interface RunResult {
+  readonly verdict: VerdictRecord
+  /** Absent if the run did not start or was lost, and for a run in memory that has no violation. */
+  readonly run?: RunRecord
+  /** Absent if no files were kept. */
+  readonly folder?: string
+  /** Absent for a run in memory. */
+  readonly report?: ReportText
+  readonly activity?: Activity
+  /** What became of the planned faults. Present with `activity`, if there is a violation. */
+  readonly executed?: ExecutedSchedule
+  /** For a run in memory, s. */
+  readonly simulatedS?: number
+  /** The duration without the wait for a free core or a worker, ms. */
+  readonly tookMs: number
+}
+
+export interface Executor {
+  /** How many runs on this backend take place at the same time. It changes when workers come and go. */
+  concurrency(cluster: ClusterName): number
+  /** How many jobs to keep submitted, so that no core waits for the next one. */
+  backlog(cluster: ClusterName): number
+  /**
+   * Executes a run. Never rejects: whatever goes wrong is a reason in the verdict.
+   * @param signal ends the run early: its faults are healed, and its history so far is checked
+   * @param watcher shows the run live, if it takes place on this machine
+   */
+  run(job: Job, signal: AbortSignal, watcher?: Watcher): Promise<RunResult>
+}
+
+export interface ExecutorOptions {
+  /** Folder of all runs. */
+  readonly store: string
+  readonly limits: CheckLimits
+}
+
+/** The job for one run of a search. Simulations can be repeated, so they leave no files. */
+export const searchJob = (spec: RunSpec): Job => ({
+  spec,
+  keep: backends[spec.cluster].isInMemory ? 'never' : 'unless-valid',
+  isSearch: true,
+})
+
+/** The result of a run that has no verdict of its own. */
+export const failedResult = ({ spec }: Job, reason: Reason, tookMs = 0): RunResult => ({
+  verdict: recordUnjudged(`${spec.system}, seed ${spec.seed}`, reason),
+  tookMs,
+})
+
+/** The verdict in one line. */
+export const describeResult = ({ verdict, report }: RunResult): string =>
+  report?.says ?? verdict.anomalies[0]?.summary ?? verdict.reasons[0]?.message ?? verdict.outcome
+
+/** A run in a few words, for progress lines. */
+export const describeRun = (spec: RunSpec): string => {
+  const { workload, nodes, timeLimitS, concurrency, schedule } = spec
+  const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
+  const load = schedule.calls ? `${schedule.calls.length} operations` : `${concurrency} clients`
+  return `${workload}, ${nodes} nodes, ${load}, ${timeLimitS} s, ${faults.join(', ') || 'no faults'}`
+}

@@ -1,0 +1,139 @@
+/** Executes jobs in this process, one after the other. Every run of every command comes through here. */
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import { defined } from '../../results/defined.ts'
+import { errorsOf, INTERRUPTION } from '../../results/outcome.ts'
+import { formatReplayCommand } from '../../results/report/console.ts'
+import type { RunRecord, RunSpec } from '../../results/run.ts'
+import { files, runFolder, writeWhole } from '../../results/store.ts'
+import { classifyError } from '../classify-error.ts'
+import { monotonicMs } from '../clock.ts'
+import { withTempFolder } from '../cluster/docker/temp-folder.ts'
+import { ReusedClusters } from '../cluster/reuse.ts'
+import { failuresOf } from '../errors.ts'
+import { measureActivity } from '../judge/activity.ts'
+import type { CheckLimits } from '../judge/limits.ts'
+import { succeeds } from '../promises.ts'
+import { backends } from '../run/backends.ts'
+import { planRun } from '../run/plan.ts'
+import { Progress } from '../run/progress.ts'
+import { runInStore } from '../run/run.ts'
+import { runInMemory } from '../run/simulate.ts'
+import { createEnvironment, loadSystem, type ResolvedSystem } from '../user-systems/resolve.ts'
+import {
+  type ExecutorOptions,
+  failedResult,
+  type Job,
+  type RunResult,
+  type Watcher,
+} from './executor.ts'
+
+export interface JobContext extends ExecutorOptions, Watcher {
+  readonly signal: AbortSignal
+}
+
+type Untimed = Omit<RunResult, 'tookMs'>
+
+export class JobRunner {
+  private readonly systems = new Map<string, Promise<ResolvedSystem>>()
+  private clusters: ReusedClusters | undefined
+
+  /** Never rejects. */
+  async run(job: Job, context: JobContext): Promise<RunResult> {
+    if (context.signal.aborted) return failedResult(job, INTERRUPTION)
+    const begun = monotonicMs()
+    const result = await this.execute(job, context).catch((error: unknown) =>
+      failedResult(job, classifyError(error)),
+    )
+    return { ...result, tookMs: monotonicMs() - begun }
+  }
+
+  /** Removes the containers that were kept for the next run. */
+  async close(): Promise<void> {
+    await this.clusters?.close()
+  }
+
+  private async execute(job: Job, context: JobContext): Promise<Untimed> {
+    const found = await this.load(job.spec)
+    const run = planRun(job.spec, found.catalog)
+    if (job.keep !== 'never') return this.store(job, run, found, context)
+    if (backends[run.cluster].isInMemory) return simulate(job, run, found, context.limits)
+    return withTempFolder(async (store) => {
+      const { folder: _, ...rest } = await this.store(job, run, found, { ...context, store })
+      return rest
+    })
+  }
+
+  private load({ system, userSystem, variables, workloadFile }: RunSpec): Promise<ResolvedSystem> {
+    const spec = { system, ...defined({ userSystem, variables, workloadFile }) }
+    const key = JSON.stringify(spec)
+    if (!this.systems.has(key)) this.systems.set(key, loadSystem(spec))
+    return this.systems.get(key)!
+  }
+
+  private async store(
+    job: Job,
+    planned: RunRecord,
+    found: ResolvedSystem,
+    { store, limits, signal, machine, progress = new Progress('quiet') }: JobContext,
+  ): Promise<Untimed> {
+    const { keep, isSearch = false, branch } = job
+    const command = job.command ?? formatReplayCommand(runFolder(store, planned.id))
+    const run = { ...planned, command }
+    const environment = await createEnvironment(found, run, {
+      containers: isSearch && run.cluster === 'docker' ? await this.reuseClusters() : undefined,
+      machine: { ...machine, ...defined({ branch }) },
+    })
+    const { executed, ...result } = await runInStore({
+      run,
+      catalog: found.catalog,
+      environment,
+      store,
+      limits,
+      reportMode: keep === 'always' ? 'report' : 'report-unless-valid',
+      withActivity: isSearch,
+      progress,
+      signal,
+    })
+    const { verdict, folder, report } = result
+    // Whatever went wrong must not last into the next run.
+    if (errorsOf(verdict).length > 0) await succeeds(this.close())
+    if (keep === 'unless-valid') {
+      // The verdict is safe, and a full disk shows in the next run.
+      failuresOf(() =>
+        writeWhole(folder, files.summary, `${stripVTControlCharacters(report.text)}\n`),
+      )
+      if (verdict.outcome === 'valid') removeLargeFiles(folder)
+    }
+    return { ...result, ...(isSearch && verdict.valid === false && { executed }) }
+  }
+
+  private async reuseClusters(): Promise<ReusedClusters> {
+    if (this.clusters !== undefined) return this.clusters
+    await (await import('../cluster/docker/require-engine.ts')).requireEngine()
+    this.clusters = new ReusedClusters((await import('../cluster/docker/docker.ts')).dockerCluster)
+    return this.clusters
+  }
+}
+
+const simulate = async (
+  { isSearch }: Job,
+  run: RunRecord,
+  { catalog }: ResolvedSystem,
+  limits: CheckLimits,
+): Promise<Untimed> => {
+  const simulated = await runInMemory(run, catalog, limits)
+  const { verdict, history, situations, executed, simulatedS } = simulated
+  return {
+    verdict,
+    simulatedS,
+    ...(isSearch && { activity: measureActivity(simulated, history, situations) }),
+    ...(verdict.valid === false && { run, executed }),
+  }
+}
+
+const removeLargeFiles = (folder: string): void => {
+  for (const name of [files.history, files.report, files.logs])
+    rmSync(join(folder, name), { recursive: true, force: true })
+}

@@ -1,0 +1,133 @@
+/** The executor for this machine: one pool of child processes, which stay for the next job. */
+import { setMaxListeners } from 'node:events'
+import { INTERRUPTION } from '../../results/outcome.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
+import { classifyError } from '../classify-error.ts'
+import { succeeds } from '../promises.ts'
+import { backends, estimateMs, usualConcurrency } from '../run/backends.ts'
+import { Checkout } from './checkout.ts'
+import {
+  type Commit,
+  type Executor,
+  type ExecutorOptions,
+  failedResult,
+  type Job,
+  type RunResult,
+  type Watcher,
+} from './executor.ts'
+import { JobRunner } from './job-runner.ts'
+import { Runner } from './runner.ts'
+import { Slots } from './slots.ts'
+
+export interface LocalOptions extends ExecutorOptions {
+  /** Shows slow steps, such as making a snapshot. */
+  readonly printLine?: (line: string) => void
+  /** Runs at the same time; absent: as usual for each backend. */
+  readonly jobs?: number | undefined
+  /** A run that takes longer is lost, ms; absent: far longer than usual for its backend. */
+  readonly deadlineMs?: number | undefined
+}
+
+export class LocalExecutor implements Executor {
+  private readonly runners = new Set<Runner>()
+  private readonly idle: Runner[] = []
+  private readonly slots = new Map<ClusterName, Slots>()
+  private readonly here = new JobRunner()
+  private readonly checkout = new Checkout()
+  /** The commit that is checked out, and the working directory of its runs. */
+  private current: { readonly hash: string; readonly cwd: Promise<string> } | undefined
+
+  constructor(private readonly options: LocalOptions) {}
+
+  concurrency(cluster: ClusterName): number {
+    // Runs against the same hosts would disturb each other.
+    return cluster === 'hosts' ? 1 : (this.options.jobs ?? usualConcurrency(cluster))
+  }
+
+  backlog(cluster: ClusterName): number {
+    return this.concurrency(cluster)
+  }
+
+  /** A watcher needs the terminal, so its run takes place in this process. */
+  run(job: Job, signal: AbortSignal, watcher?: Watcher): Promise<RunResult> {
+    const { cluster } = job.spec
+    const options = { store: this.options.store, limits: { ...this.options.limits, ...job.limits } }
+    if (!this.slots.has(cluster)) this.slots.set(cluster, new Slots(this.concurrency(cluster)))
+    // Each running job listens to the signal.
+    setMaxListeners(0, signal)
+    return this.slots.get(cluster)!.use(1, async () => {
+      if (signal.aborted) return failedResult(job, INTERRUPTION)
+      // The commands of faults on hosts may ask for a password on the terminal.
+      const isHere = (watcher !== undefined || cluster === 'hosts') && job.commit === undefined
+      return isHere
+        ? this.here.run(job, { ...watcher, ...options, signal })
+        : this.runInChild(job, options, signal).catch((error: unknown) =>
+            failedResult(job, classifyError(error)),
+          )
+    })
+  }
+
+  /** Ends all processes, and removes the containers that they have kept. */
+  async close(): Promise<void> {
+    await this.closeRunners()
+    await this.here.close()
+    await this.checkout.remove()
+  }
+
+  private async closeRunners(): Promise<void> {
+    await Promise.all([...this.runners].map((runner) => runner.close()))
+    this.runners.clear()
+  }
+
+  /** Each commit gets new processes, because a process loads a user's TypeScript file only once. */
+  private checkOut(commit: Commit, signal: AbortSignal): Promise<string> {
+    const { hash, build } = commit
+    if (this.current?.hash !== hash) {
+      if (build !== undefined) this.options.printLine?.(`building ${hash.slice(0, 7)}`)
+      const cwd = this.closeRunners().then(() => this.checkout.switchTo(commit, signal))
+      this.current = { hash, cwd }
+    }
+    return this.current.cwd
+  }
+
+  private async runInChild(
+    job: Job,
+    options: ExecutorOptions,
+    signal: AbortSignal,
+  ): Promise<RunResult> {
+    const { deadlineMs = estimateMs(job.spec, 'deadline') + options.limits.timeoutMs } =
+      this.options
+    const cwd = job.commit && (await this.checkOut(job.commit, signal))
+    signal.throwIfAborted()
+    let runner = this.idle.pop()
+    while (runner?.isUsable === false) runner = this.idle.pop()
+    runner ??= new Runner({ cwd, printLine: this.options.printLine })
+    this.runners.add(runner)
+    const result = await runner.run(job, options, signal, deadlineMs)
+    if (runner.isUsable) this.idle.push(runner)
+    else this.runners.delete(runner)
+    if (runner.hasCrashed && !backends[job.spec.cluster].isInMemory)
+      await succeeds(removeLeftovers(job.spec.cluster))
+    return result
+  }
+}
+
+/** Removes the containers and folders of processes that have died. */
+export const removeLeftovers = async (cluster: ClusterName): Promise<unknown> => {
+  if (cluster !== 'docker' && cluster !== 'vm')
+    return (await import('../cluster/docker/temp-folder.ts')).cleanTempFolders(false)
+  return (await import('../cluster/docker/docker.ts')).dockerCluster.clean({ all: false })
+}
+
+/** Gives an executor to `use`, and closes it afterwards. */
+export const withLocalExecutor = async <T>(
+  options: LocalOptions,
+  use: (executor: LocalExecutor) => Promise<T>,
+): Promise<T> => {
+  const executor = new LocalExecutor(options)
+  try {
+    return await use(executor)
+  } finally {
+    await executor.close()
+  }
+}

@@ -1,0 +1,79 @@
+/** The one way to find out how often a run shows a violation: for repeated tests, CI, the minimizer, campaigns and bisection. */
+import type { VerdictRecord } from '../../results/run.ts'
+import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import type { Share } from '../../results/sequential-test.ts'
+import { keepBusy } from '../promises.ts'
+import { backends } from '../run/backends.ts'
+import type { Executor, Job, RunResult } from './executor.ts'
+
+/**
+ * Whether a run shows an anomaly. It is absent only from a valid run: a system that is dead, or that crashes first,
+ * cannot show it, whether it has the bug or not.
+ * @param anomaly its type; undefined: any
+ * @returns undefined if the run does not tell
+ */
+export const reproduces = (
+  { outcome, anomalies }: Pick<VerdictRecord, 'outcome' | 'anomalies'>,
+  anomaly: string | undefined,
+): boolean | undefined => {
+  if (anomalies.some(({ type }) => type === (anomaly ?? type))) return true
+  return outcome === 'valid' ? false : undefined
+}
+
+/** `runs` counts only those that tell whether the anomaly is there. */
+export interface Reproduction extends Share {
+  /** The other runs. */
+  readonly unjudged: number
+}
+
+export interface ReproductionOptions {
+  readonly executor: Pick<Executor, 'run' | 'backlog'>
+  /** Made when they are needed; may be endless. All are for one backend. */
+  readonly jobs: Iterable<Job>
+  /** The type of the anomaly; absent: any. */
+  readonly anomaly?: string | undefined
+  /** Asked before each run. Runs that are in progress still end, and count. */
+  readonly isEnough?: (soFar: Reproduction) => boolean
+  readonly onResult?: (result: RunResult, job: Job) => void
+  readonly signal: AbortSignal
+}
+
+/**
+ * Executes jobs, several at a time, and counts those that show an anomaly.
+ * @example
+ * const { violations, runs } = await measureReproduction({ executor, jobs: withSeeds(job, 5), signal })
+ */
+export const measureReproduction = async (options: ReproductionOptions): Promise<Reproduction> => {
+  const { executor, anomaly, isEnough, onResult, signal } = options
+  const jobs = options.jobs[Symbol.iterator]()
+  const soFar = { violations: 0, runs: 0, unjudged: 0 }
+  let last: Job | undefined
+  const execute = async (job: Job): Promise<void> => {
+    const result = await executor.run(job, signal)
+    const isShown = reproduces(result.verdict, anomaly)
+    soFar[isShown === undefined ? 'unjudged' : 'runs']++
+    if (isShown) soFar.violations++
+    onResult?.(result, job)
+  }
+  await keepBusy(
+    () => (last === undefined ? 1 : executor.backlog(last.spec.cluster)),
+    () => {
+      if (signal.aborted || isEnough?.(soFar)) return undefined
+      const next = jobs.next()
+      if (next.done === true) return undefined
+      last = next.value
+      return execute(next.value)
+    },
+  )
+  return soFar
+}
+
+/** The same job with consecutive seeds, from its own on, or from `offset` seeds later. */
+export const withSeeds = function* (job: Job, count: number, offset = 0): Generator<Job> {
+  for (let nth = offset; nth < offset + count; nth++)
+    yield { ...job, spec: { ...job.spec, seed: (job.spec.seed + nth) % (LARGEST_SEED + 1) } }
+}
+
+/** Repetitions of a job that may go differently. On a deterministic backend, that takes other seeds. */
+export const repetitionsOf = (job: Job, count: number): Iterable<Job> =>
+  backends[job.spec.cluster].isDeterministic ? withSeeds(job, count, 1) : Array(count).fill(job)

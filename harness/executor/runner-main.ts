@@ -1,0 +1,53 @@
+/**
+ * A child process of the local executor, which executes one job at a time. If its parent dies, it heals the faults of
+ * its run, removes its containers and ends.
+ */
+import { classifyError } from '../classify-error.ts'
+import { Interrupted } from '../errors.ts'
+import { oneAtATime, succeeds } from '../promises.ts'
+import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
+import { JobRunner } from './job-runner.ts'
+
+/** `interrupt` ends the current run; `close` also ends the process. */
+export type ToRunner = ({ readonly job: Job } & ExecutorOptions) | 'interrupt' | 'close'
+
+/** `isLast`: the process ends, because its state is unknown after an uncaught error. */
+export type FromRunner =
+  | { readonly line: string }
+  | { readonly result: RunResult; readonly isLast?: true }
+
+const runner = new JobRunner()
+const inTurn = oneAtATime()
+let current: { readonly job: Job; readonly interrupt: AbortController } | undefined
+
+/** Never rejects: the parent may be gone. */
+const send = (message: FromRunner): Promise<unknown> =>
+  new Promise((sent) => process.send!(message, sent))
+
+/** Ends the whole process group: neither a driver's socket nor a program of the run may keep it alive. */
+const end = (): void => void process.kill(-process.pid, 'SIGKILL')
+
+const interrupt = (): void => current?.interrupt.abort(new Interrupted())
+
+const close = (): void => {
+  interrupt()
+  void inTurn(() => succeeds(runner.close())).then(end)
+}
+
+process.on('message', (message: ToRunner) => {
+  if (message === 'interrupt') return interrupt()
+  if (message === 'close') return close()
+  const { job, ...options } = message
+  current = { job, interrupt: new AbortController() }
+  const { signal } = current.interrupt
+  const machine = { progress: (line: string) => void send({ line }) }
+  void inTurn(async () => send({ result: await runner.run(job, { ...options, signal, machine }) }))
+})
+process.on('disconnect', close)
+process.on('SIGTERM', close)
+process.on('uncaughtException', (error) => {
+  if (current === undefined) return end()
+  void send({ result: failedResult(current.job, classifyError(error)), isLast: true }).then(end)
+})
+// The parent's terminal may be gone.
+process.stderr.on('error', () => {})

@@ -1,0 +1,125 @@
+/** The parent's end of a child process that executes jobs. Unlike a thread, it can be killed with all that it started. */
+import { type ChildProcess, fork } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
+import { duration } from '../../results/report/text.ts'
+import { monotonicMs } from '../clock.ts'
+import { failuresOf } from '../errors.ts'
+import { backends } from '../run/backends.ts'
+import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
+import type { FromRunner, ToRunner } from './runner-main.ts'
+
+/** Time for healing faults and removing containers, ms. A simulation has nothing to clean up. */
+const GRACE_MS = { real: 90_000, simulated: 3000 }
+
+export interface RunnerOptions {
+  /** The working directory of the runs; absent: that of this process. */
+  readonly cwd?: string | undefined
+  readonly printLine?: ((line: string) => void) | undefined
+}
+
+export class Runner {
+  /** Whether it takes another job. */
+  isUsable = true
+  /** Whether it ended in the middle of a run, and so may have left containers. */
+  hasCrashed = false
+  private readonly child: ChildProcess
+  private readonly ended: Promise<string>
+  private graceMs = GRACE_MS.simulated
+  private settle: ((result: RunResult) => void) | undefined
+
+  constructor({ cwd, printLine }: RunnerOptions) {
+    this.child = fork(fileURLToPath(new URL('./runner-main.js', import.meta.url)), {
+      cwd,
+      // Its own process group: Ctrl-C reaches the parent alone, and one signal ends everything that a run started.
+      detached: true,
+      execArgv: [],
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+    })
+    this.child.on('message', (message: FromRunner) => {
+      if ('line' in message) return printLine?.(message.line)
+      if (message.isLast) this.noteCrash()
+      this.settle?.(message.result)
+    })
+    this.ended = new Promise<string>((resolve) => {
+      this.child.on('close', (code, signal) => resolve(signal ?? `exit code ${code}`))
+      this.child.on('error', (error) => resolve(error.message))
+    }).finally(() => {
+      this.isUsable = false
+    })
+  }
+
+  /** Executes a job. Never rejects. @param deadlineMs the run is interrupted after this time, and counts as lost */
+  async run(
+    job: Job,
+    options: ExecutorOptions,
+    signal: AbortSignal,
+    deadlineMs: number,
+  ): Promise<RunResult> {
+    const begun = monotonicMs()
+    const isSimulated = backends[job.spec.cluster].isInMemory
+    this.graceMs = isSimulated ? GRACE_MS.simulated : GRACE_MS.real + options.limits.timeoutMs
+    let cause: Reason | undefined
+    let killer: NodeJS.Timeout | undefined
+    const stop = (reason: Reason): void => {
+      cause ??= reason
+      this.send('interrupt')
+      killer ??= setTimeout(() => this.kill(), this.graceMs)
+    }
+    const interrupt = (): void => stop(INTERRUPTION)
+    const message = `the run did not end within ${duration(deadlineMs)}`
+    const timer = setTimeout(() => stop({ code: 'run-timeout', message }), deadlineMs)
+    signal.addEventListener('abort', interrupt)
+    const ending = await this.sendJob({ job, store: options.store, limits: options.limits })
+    signal.removeEventListener('abort', interrupt)
+    clearTimeout(timer)
+    clearTimeout(killer)
+    const tookMs = monotonicMs() - begun
+    if (typeof ending === 'string') {
+      this.noteCrash()
+      const message = `the process of the run ended early (${ending})`
+      return failedResult(job, cause ?? { code: 'run-lost', message }, tookMs)
+    }
+    // A violation that the run had shown until its deadline still counts.
+    const isLost = cause?.code === 'run-timeout' && ending.verdict.outcome === 'interrupted'
+    return isLost ? failedResult(job, cause!, tookMs) : ending
+  }
+
+  /** Ends the process. A current run is interrupted, and still gets its result. */
+  async close(): Promise<void> {
+    this.isUsable = false
+    this.send('close')
+    const timer = setTimeout(() => this.kill(), this.graceMs)
+    await this.ended
+    clearTimeout(timer)
+  }
+
+  /** @returns the result, or how the process ended */
+  private sendJob(message: ToRunner): Promise<RunResult | string> {
+    return new Promise((resolve) => {
+      const onClose = (): void => void this.ended.then(resolve)
+      this.settle = (result) => {
+        this.child.off('close', onClose).off('error', onClose)
+        resolve(result)
+      }
+      this.child.once('close', onClose).once('error', onClose)
+      this.send(message)
+    })
+  }
+
+  private noteCrash(): void {
+    this.isUsable = false
+    this.hasCrashed = true
+    // Programs of the run may have outlived the process.
+    this.kill()
+  }
+
+  private kill(): void {
+    failuresOf(() => process.kill(-this.child.pid!, 'SIGKILL'))
+  }
+
+  private send(message: ToRunner): void {
+    // If the process is gone, its end settles the job.
+    this.child.send(message, () => {})
+  }
+}

@@ -1,0 +1,43 @@
+/** The ways in which a hunt chooses its runs. A campaign has its own, in `seed-chooser.ts`. */
+import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import type { Catalog } from '../catalog.ts'
+import { backends } from '../run/backends.ts'
+import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
+import { FocusChooser } from './focus.ts'
+import { Guide } from './guide.ts'
+import type { Chooser } from './search.ts'
+
+const countFrom = (first: number): (() => number) => {
+  let next = first
+  return () => next++ % (LARGEST_SEED + 1)
+}
+
+/** Each run depends on its seed alone, so the same seeds give the same runs again. */
+export const chooseBySeed = (hunt: Hunt, firstSeed: number, catalog: Catalog): Chooser => {
+  const nextSeed = countFrom(firstSeed)
+  return { next: () => drawRun(hunt, nextSeed(), catalog), learn: () => {} }
+}
+
+/** Earlier runs guide later ones: by their traits if runs are cheap, and by varying their faults if not. */
+export const chooseGuided = (hunt: Hunt, firstSeed: number, catalog: Catalog): Chooser => {
+  if (hasOwnSchedule(hunt)) return chooseBySeed(hunt, firstSeed, catalog)
+  const nextSeed = countFrom(firstSeed)
+  if (!backends[hunt.cluster].isInMemory) {
+    const guide = new Guide(hunt, catalog)
+    return {
+      next: () => guide.planNext(nextSeed()),
+      learn: (run, { activity }) => guide.learn(run, activity?.situations ?? []),
+    }
+  }
+  const focus = new FocusChooser()
+  return {
+    next: () => {
+      const seed = nextSeed()
+      return drawRun({ ...hunt, ...focus.choose(seed) }, seed, catalog)
+    },
+    learn: ({ workload, nodes }, { activity }) => {
+      if (activity === undefined) return
+      focus.learn({ workload, nodes, faults: Object.keys(activity.faults) }, activity.situations)
+    },
+  }
+}

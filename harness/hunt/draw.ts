@@ -1,0 +1,288 @@
+/**
+ * A hunt is a specification with open fields. This draws them from a seed: nodes, clients, rate, workload, options and
+ * faults. The same hunt and seed always give the same run.
+ */
+import fc from 'fast-check'
+import { formatOption, type OptionValue } from '../../checkers/options.ts'
+import type { RunRecord, RunSpec, SystemSpec } from '../../results/run.ts'
+import { LARGEST_SEED, type RunParameters } from '../../results/run-parameters.ts'
+import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
+import { type Catalog, find } from '../catalog.ts'
+import { simAbilities } from '../cluster/sim/sim.ts'
+import { UsageError } from '../errors.ts'
+import { readOwnOptions } from '../options.ts'
+import type { Fault } from '../plugin/fault.ts'
+import type { OptionTexts } from '../plugin/options.ts'
+import type { Random } from '../plugin/random.ts'
+import type { System } from '../plugin/system.ts'
+import type { Topology } from '../plugin/topology.ts'
+import { random } from '../random.ts'
+import { backends } from '../run/backends.ts'
+import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.ts'
+import { planRun, SIMULATED_PROGRESS_MS } from '../run/plan.ts'
+import { hasPossiblePlan, listNeeds } from '../schedule/generate.ts'
+import { topologyOf } from '../schedule/topology.ts'
+import {
+  drawSchedule,
+  possibleTemplates,
+  type ScheduleKind,
+  withoutConflicts,
+} from './schedules.ts'
+
+/** What the runs of a hunt have in common. `faults` are those that a run may draw; absent: all that are possible. */
+export interface Hunt
+  extends SystemSpec,
+    Partial<Omit<RunParameters, 'seed' | 'cluster'>>,
+    Pick<RunSpec, 'cluster' | 'options'> {
+  /** The time with faults in each run, s. A quiet time follows, unless `quietTimeS` makes one part of it. */
+  readonly timeLimitS: number
+  /** A file with the schedule of all runs. */
+  readonly planFile?: string
+  /** What faults can use where the runs take place; absent: what the simulation has. */
+  readonly abilities?: readonly string[]
+}
+
+const MOST_FAULTS = 4
+
+const SMALLER = 3
+/** Operations per second of smaller runs. */
+const LOW_RATE = 30
+
+/** Operation timeout, ms. An operation that takes longer is indeterminate. */
+const OPERATION_TIMEOUT_MS = 2000
+
+/** Length of a storm's faults in containers, s: real systems elect leaders after seconds. */
+const CONTAINER_STORM_S = { from: 0.5, to: 6 }
+
+/**
+ * The faults that are possible for a system, in the simulation or in containers. A hunt changes versions only on request:
+ * it would find the bugs of another version. Nor does it damage files that the system cannot restore from another node.
+ */
+const possibleFaults = (
+  { abilities: given, nodes }: Hunt,
+  system: System,
+  catalog: Catalog,
+): readonly string[] => {
+  const abilities = new Set(given ?? simAbilities)
+  abilities.delete('versions')
+  if ((nodes ?? system.sizes.default) === 1 || system.spareDisks === 0) abilities.delete('files')
+  return [...catalog.faults].flatMap(([name, { needs }]: [string, Fault]) =>
+    needs.every((need) => abilities.has(need)) && hasAll(system, needs) ? [name] : [],
+  )
+}
+
+const hasAll = (system: System, needs: readonly string[]): boolean =>
+  !needs.some((need) => need === 'membership' || need === 'spare') ||
+  system.membership !== undefined
+
+/** Whether parameters say how to make the schedule, as they do for one test. */
+export const hasOwnSchedule = ({ planFile, template, faultIntervalS }: Hunt): boolean =>
+  (planFile ?? template ?? faultIntervalS) !== undefined
+
+/** Plans the run of a seed. @throws UsageError if the hunt is impossible */
+export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord => {
+  const { abilities: _, faults: __, ...given } = hunt
+  const { faults, rate, ...configuration } = drawConfiguration(hunt, seed, catalog)
+  const { nodes, workload } = configuration
+  const isMachine = hunt.cluster === 'vm'
+  const chance = random(seed).fork('hunt')
+  const ofOptions = isMachine ? random(Math.ceil(seed / RUNS_A_SNAPSHOT)) : chance
+  const options = drawOptions(hunt, workload, ofOptions.fork('options'), catalog)
+  const quietS = hunt.quietTimeS ?? quietTime(hunt, options, workload, catalog)
+  const timeLimitS = hunt.quietTimeS === undefined ? hunt.timeLimitS + quietS : hunt.timeLimitS
+  const schedule = hasOwnSchedule(hunt)
+    ? { quietTimeS: quietS, faults: hunt.faultIntervalS ? (hunt.faults ?? faults) : [] }
+    : drawFaults({ ...hunt, timeLimitS: timeLimitS - quietS }, { nodes, faults, seed }, catalog)
+  return planRun(
+    {
+      ...configuration,
+      rate: Math.min(rate, backends[hunt.cluster].maxRate ?? rate),
+      operationTimeoutMs: OPERATION_TIMEOUT_MS,
+      ...schedule,
+      ...given,
+      ...(isMachine && { machine: { abilities: listAllNeeds(hunt, catalog) } }),
+      seed,
+      options,
+      timeLimitS,
+    },
+    catalog,
+  )
+}
+
+/** @param faults those for a schedule in which faults take turns */
+const drawFaults = (
+  hunt: Hunt,
+  { nodes, faults, seed }: Pick<Configuration, 'nodes' | 'faults'> & { readonly seed: number },
+  catalog: Catalog,
+): Pick<RunSpec, 'schedule' | 'lenientFaults'> => {
+  if (hunt.timeLimitS <= 0)
+    throw new UsageError(`quiet time ${hunt.quietTimeS} s: must be less than the time limit`)
+  const system = find('system', catalog.systems, hunt.system)
+  const topology = topologyOf(system, nodes, hunt.systemVersion)
+  const chance = random(seed).fork('hunt')
+  // Labels are part of what a seed means: under another one, old seeds draw other runs.
+  const kind = drawScheduleKind(hunt, topology, chance.fork('weather'), catalog)
+  // These choose among all faults.
+  const all = hunt.faults === undefined && typeof kind === 'string' && kind !== 'turns'
+  const possible = (all ? possibleFaults(hunt, system, catalog) : faults)
+    .map((name) => [name, find('fault', catalog.faults, name)] as const)
+    .filter(([, fault]) => hasPossiblePlan(fault, topology))
+  const isReal = hunt.cluster !== 'sim'
+  const drawn = drawSchedule({
+    kind,
+    faults: new Map(possible),
+    templates: catalog.templates,
+    topology,
+    timeLimitS: hunt.timeLimitS,
+    ...(isReal && { stormS: CONTAINER_STORM_S }),
+    areFaultsEven: chance.fork('weights').int(0, 1) === 1,
+    random: random(seed).fork('nemesis'),
+  })
+  return {
+    schedule: isReal ? fitContainers(drawn, hunt, catalog) : drawn,
+    // Overlapping faults may prevent each other from taking effect.
+    lenientFaults: kind !== 'turns' || isReal,
+  }
+}
+
+/** Other options may need another snapshot, so runs in the machine draw them only this often. */
+const RUNS_A_SNAPSHOT = 16
+
+/** The machine prepares the cluster for all faults of the hunt, so that its runs share a snapshot. */
+const listAllNeeds = (hunt: Hunt, catalog: Catalog): string[] =>
+  (
+    hunt.faults ?? possibleFaults(hunt, find('system', catalog.systems, hunt.system), catalog)
+  ).flatMap((name) => find('fault', catalog.faults, name).needs)
+
+/** Leaves out episodes that conflict or need more than this machine has, and then also those that may wait for them. */
+const fitContainers = (
+  schedule: Schedule,
+  { abilities = [] }: Hunt,
+  { faults }: Catalog,
+): Schedule => {
+  const { episodes } = schedule
+  const isPossible = (episode: PlannedEpisode): boolean =>
+    Object.values(listNeeds({ episodes: [episode] }, faults))
+      .flat()
+      .every((need) => abilities.includes(need))
+  const possible = episodes.every(isPossible)
+    ? episodes
+    : episodes.filter((one) => isPossible(one) && one.when === undefined && one.until === undefined)
+  return { episodes: [...withoutConflicts(possible, faults)] }
+}
+
+/**
+ * Runs that are shorter and have fewer operations than this one, and so are easier to understand. Most have its workload and its
+ * options, without which the anomaly may be impossible. Never ends.
+ */
+export const drawSmallerRuns = function* (
+  hunt: Hunt,
+  { seed: from, workload, options }: RunRecord,
+  catalog: Catalog,
+): Generator<RunRecord, never> {
+  const { quietTimeS = 0 } = hunt
+  const timeLimitS = quietTimeS + Math.max(1, (hunt.timeLimitS - quietTimeS) / SMALLER)
+  const similar = [{ workload }, { workload, options: { ...options, ...hunt.options } }, {}]
+  for (let seed = from; ; seed = (seed + 1) % LARGEST_SEED) {
+    const run = drawRun({ ...hunt, ...similar[seed % 3], timeLimitS }, seed, catalog)
+    yield { ...run, rate: LOW_RATE }
+  }
+}
+
+interface Configuration {
+  readonly nodes: number
+  readonly concurrency: number
+  readonly rate: number
+  readonly placement: RunParameters['placement']
+  readonly workload: string
+  readonly faults: readonly string[]
+}
+
+const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configuration => {
+  const system = find('system', catalog.systems, hunt.system)
+  const supported = hunt.workload === undefined ? supportedWorkloads(system, catalog, hunt) : []
+  const workloads =
+    supported.length > 0
+      ? supported
+      : [hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)]
+  const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
+  // Larger clusters start more slowly, and a compose file knows its own size.
+  const usual = hunt.cluster === 'sim' ? system.sizes.allowed : [system.sizes.default]
+  const sizes = hunt.nodes === undefined ? usual : [hunt.nodes]
+  const configuration = fc.record({
+    nodes: fc.constantFrom(...sizes.filter((size) => size > 1 || sizes.length === 1)),
+    concurrency: fc.integer({ min: 3, max: 12 }),
+    // Runs with many operations take ten times as long, and rarely find more.
+    rate: fc.constantFrom(20, 20, 50, 50, 50, 100, 100, 100, 100, 300),
+    // Requests that meet at one node find other mistakes than those that meet between nodes.
+    placement: fc.constantFrom('spread', 'spread', 'pairs', 'together'),
+    workload: fc.constantFrom(...workloads),
+    faults:
+      faults.length === 0
+        ? fc.constant<string[]>([])
+        : fc.uniqueArray(fc.constantFrom(...faults), { minLength: 1, maxLength: MOST_FAULTS }),
+  })
+  return fc.sample(configuration, { seed, numRuns: 1 })[0]!
+}
+
+/** The user's options, and random values for the others that a hunt varies. */
+const drawOptions = (
+  { system, options }: Hunt,
+  workload: string,
+  chance: Random,
+  catalog: Catalog,
+): OptionTexts => {
+  const known = {
+    ...find('workload', catalog.workloads, workload).options,
+    ...find('system', catalog.systems, system).options,
+  }
+  const drawn = Object.entries(known).flatMap(([name, option]) => {
+    if (option.drawn === undefined) return []
+    return [
+      [name, formatOption(option, chance.fork(name).pick<OptionValue>(option.drawn))] as const,
+    ]
+  })
+  return { ...Object.fromEntries(drawn), ...options }
+}
+
+/** How often each kind is drawn; `template` stands for any of them. */
+const SCHEDULE_KINDS = {
+  storm: 2,
+  strikes: 3,
+  relays: 3,
+  flickers: 3,
+  template: 1,
+  turns: 1,
+} as const
+
+const drawScheduleKind = (
+  hunt: Hunt,
+  topology: Topology,
+  chance: Random,
+  catalog: Catalog,
+): ScheduleKind => {
+  const kinds = Object.entries(SCHEDULE_KINDS) as [keyof typeof SCHEDULE_KINDS, number][]
+  const kind = chance.pick(
+    kinds.flatMap(([name, count]) => Array(count).fill(name) as (typeof name)[]),
+  )
+  if (kind !== 'template') return kind
+  const system = find('system', catalog.systems, hunt.system)
+  const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
+  const names = possibleTemplates(catalog.templates, faults, topology, chance.fork('usual'))
+  return names.length === 0 ? 'turns' : { template: chance.pick(names) }
+}
+
+/** Time without faults at the end of each run, s, in which the system must make progress. */
+const quietTime = (
+  { system, cluster, operationTimeoutMs = OPERATION_TIMEOUT_MS }: Hunt,
+  options: OptionTexts,
+  workload: string,
+  catalog: Catalog,
+): number => {
+  if (cluster !== 'sim') return OPERATION_TIMEOUT_MS / 1000
+  const found = find('system', catalog.systems, system)
+  const { client } = find('workload', catalog.workloads, workload)
+  const claim = found.claims(readOwnOptions(found, options))[client]
+  // A client whose last attempt failed waits for its timeout before it tries again.
+  return ((claim?.progressMs ?? SIMULATED_PROGRESS_MS) + operationTimeoutMs) / 1000
+}

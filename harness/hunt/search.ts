@@ -1,0 +1,143 @@
+/**
+ * The one search loop, of hunts and campaigns: a chooser plans runs, the executor runs several at a time, and the
+ * results are counted, until the time or the runs are used up.
+ */
+import { hasReason, INTERRUPTION, type Reason } from '../../results/outcome.ts'
+import { counted } from '../../results/report/text.ts'
+import type { RunRecord } from '../../results/run.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
+import { monotonicMs } from '../clock.ts'
+import {
+  describeResult,
+  describeRun,
+  type Executor,
+  type RunResult,
+  searchJob,
+} from '../executor/executor.ts'
+import { type Summary, Tally } from '../judge/conclusions.ts'
+import { keepBusy } from '../promises.ts'
+import { backends } from '../run/backends.ts'
+
+/** Plans the runs of a search: `choosers.ts`, `seed-chooser.ts`. */
+export interface Chooser {
+  next(): RunRecord
+  /** Called with the result of each run that `next` has planned. */
+  learn(run: RunRecord, result: RunResult): void | Promise<void>
+}
+
+export interface SearchOptions {
+  readonly executor: Pick<Executor, 'run' | 'backlog'>
+  readonly cluster: ClusterName
+  /** A search says nothing about a fault that the user has named unless that fault takes effect. */
+  readonly hunt?: { readonly faults?: readonly string[] }
+  /** No run starts after this time, ms. */
+  readonly budgetMs: number
+  /** The chooser plans at most so many runs. */
+  readonly maxRuns: number
+  readonly printLine: (line: string) => void
+  readonly signal: AbortSignal
+}
+
+/** Work that shares the loop with new runs, such as the repetitions of a campaign's findings. */
+export interface OtherWork {
+  /** Starts a piece of it; undefined if it is the turn of a new run, or if there is none. */
+  start(hasRunsLeft: boolean): Promise<void> | undefined
+  /** Pieces that wait for something else, and so occupy no core. */
+  countWaiting(): number
+}
+
+/** After so many errors in a row, the next run would fail too. */
+const MOST_ERRORS = 3
+
+/** Each run draws some of the named faults. After so many runs, each of them must have taken effect. */
+const RUNS_FOR_ALL_FAULTS = 50
+
+export class Search {
+  /** The outcomes of all runs, the other work's included. */
+  readonly tally = new Tally()
+  private readonly begunMs = monotonicMs()
+  private readonly effectiveFaults = new Set<string>()
+  private started = 0
+  private errors = 0
+  private isStopped = false
+
+  constructor(private readonly options: SearchOptions) {}
+
+  get tookMs(): number {
+    return monotonicMs() - this.begunMs
+  }
+
+  get leftMs(): number {
+    return this.options.budgetMs - this.tookMs
+  }
+
+  /** @throws what the chooser and the other work throw */
+  async run(chooser: Chooser, other?: OtherWork): Promise<void> {
+    const { executor, cluster, maxRuns, signal } = this.options
+    await keepBusy(
+      () => executor.backlog(cluster) + (other?.countWaiting() ?? 0),
+      () => {
+        if (this.isStopped || this.leftMs <= 0 || signal.aborted) return undefined
+        const hasRunsLeft = this.started < maxRuns
+        return other?.start(hasRunsLeft) ?? (hasRunsLeft ? this.runNext(chooser) : undefined)
+      },
+    )
+  }
+
+  /** Starts no more runs. */
+  stop(): void {
+    this.isStopped = true
+  }
+
+  /** Executes one run and counts its outcome. Undefined if it did not take place, or was interrupted without a violation. */
+  async execute(run: RunRecord): Promise<RunResult | undefined> {
+    const { executor, printLine, signal } = this.options
+    const isSlow = !backends[run.cluster].isInMemory
+    const name = `seed ${run.seed}`
+    if (isSlow) printLine(`${name}: ${describeRun(run)}`)
+    const result = await executor.run(searchJob(run), signal)
+    const { verdict } = result
+    if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
+    this.tally.add(verdict, name)
+    for (const fault of Object.keys(result.activity?.faults ?? {})) this.effectiveFaults.add(fault)
+    if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)
+    this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
+    if (this.errors === MOST_ERRORS) {
+      printLine(`${MOST_ERRORS} runs in a row have failed; stopping`)
+      this.stop()
+    }
+    return result
+  }
+
+  /** @param more further reasons why the search is not valid */
+  conclude(more: readonly Reason[], expect: string | undefined): Summary {
+    const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
+    return this.tally.conclude([...interruption, ...more, ...this.findIdleFaults()], expect)
+  }
+
+  private findIdleFaults(): readonly Reason[] {
+    const { runs, counts } = this.tally
+    const idle = this.options.hunt?.faults?.filter((name) => !this.effectiveFaults.has(name)) ?? []
+    if (idle.length === 0 || counts.valid === 0 || counts.violation > 0) return []
+    if (this.effectiveFaults.size > 0 && runs < RUNS_FOR_ALL_FAULTS) return []
+    const message = `${idle.join(', ')} took effect in none of ${counted(runs, 'run')}; try more runs, longer runs or more nodes`
+    return [{ code: 'fault-without-effect', message }]
+  }
+
+  private async runNext(chooser: Chooser): Promise<void> {
+    this.started++
+    const run = chooser.next()
+    const result = await this.execute(run)
+    if (result !== undefined) await chooser.learn(run, result)
+  }
+}
+
+const describeOutcome = (result: RunResult): string => {
+  const { outcome, anomalies } = result.verdict
+  const why = outcome === 'valid' ? '' : ` (${anomalies[0]?.type ?? describeResult(result)})`
+  return `${outcome}${why} after ${Math.round(result.tookMs / 1000)} s`
+}
+
+/** Such as `7 valid, 1 violation, 0 unknown, 0 errors`. */
+export const describeOutcomes = (counts: Omit<Tally['counts'], 'interrupted'>): string =>
+  `${counts.valid} valid, ${counted(counts.violation, 'violation')}, ${counts.unknown} unknown, ${counted(counts.error, 'error')}`

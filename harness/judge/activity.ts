@@ -1,0 +1,76 @@
+/** What a search and the minimizer need to know about a history. It is small enough to pass between processes. */
+import type { History } from '../../checkers/history/history.ts'
+import {
+  type Episode,
+  type Json,
+  readEpisodes,
+  readObservations,
+} from '../../checkers/shared/fault-events.ts'
+import { readRunEvents } from '../../results/report/run-events.ts'
+import type { RunRecord, VerdictRecord } from '../../results/run.ts'
+import type { PlannedCall } from '../../results/schedule.ts'
+import { tally } from '../../results/tally.ts'
+
+/** A call of a client in the main phase, with the `index` of its invocation in the history. */
+export type RecordedCall = PlannedCall & { readonly index: number }
+
+export interface Activity {
+  readonly operations: number
+  /** Fault → number of episodes that took effect. */
+  readonly faults: Readonly<Record<string, number>>
+  /** Pair of faults, such as `kill+slow` → how often one took effect while the other was active. */
+  readonly together: Readonly<Record<string, number>>
+  /** Absent if the system does not report its leader. */
+  readonly leaderChanges?: number
+  /** Combinations of active faults and message types, each once. */
+  readonly situations: readonly string[]
+  /** The calls of the main phase, so that the minimizer can repeat them; empty if there is no violation. */
+  readonly calls: readonly RecordedCall[]
+}
+
+/** O(events + episodes²). */
+export const measureActivity = (
+  { run, verdict }: { readonly run: RunRecord; readonly verdict: VerdictRecord },
+  history: History,
+  situations: readonly string[],
+): Activity => {
+  const installed = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
+  const { leaders, leaderChanges } = readRunEvents(history)
+  return {
+    operations: [...history.operations()].length,
+    faults: Object.fromEntries(tally(installed.map(({ fault }) => fault))),
+    together: Object.fromEntries(tally(listOverlaps(installed))),
+    ...(leaders.length > 0 && { leaderChanges: leaderChanges.length }),
+    situations,
+    calls: verdict.valid === false ? listCalls(run, history) : [],
+  }
+}
+
+/** Pairs of faults of which one took effect while the other was active. */
+const listOverlaps = (installed: readonly Episode[]): readonly string[] =>
+  installed.flatMap((one, place) =>
+    installed
+      .slice(place + 1)
+      .filter((other) => isDuring(one.installedAt!, other) || isDuring(other.installedAt!, one))
+      .map((other) => [one.fault, other.fault].toSorted().join('+')),
+  )
+
+const isDuring = (time: number, { installedAt, healedAt }: Episode): boolean =>
+  time >= installedAt! && time < (healedAt ?? Number.POSITIVE_INFINITY)
+
+const listCalls = ({ concurrency }: RunRecord, history: History): readonly RecordedCall[] => {
+  const phases = readObservations(history).filter((one) => one.kind === 'phase')
+  const begun = phases.find(({ phase }) => phase === 'main')?.time ?? 0
+  const over = phases.find(({ phase }) => phase === 'recovery')?.time ?? Number.POSITIVE_INFINITY
+  return [...history.operations()]
+    .map(({ invoke }) => invoke)
+    .filter(({ time }) => time >= begun && time < over)
+    .map(({ index, time, process, f, key, value }) => ({
+      index,
+      at: (time - begun) / 1e9,
+      thread: (process as number) % concurrency,
+      f,
+      ...(key === undefined ? {} : { key: key as string | number }),
+      value: value as Json,
+    }))
+}

@@ -1,0 +1,36 @@
+/** `schism check` on a stored run: the new verdict never knows less than the stored one. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { commandIn } from '../testing/command.ts'
+
+const cwd = mkdtempSync(join(tmpdir(), 'schism-check-again-'))
+afterAll(() => rmSync(cwd, { recursive: true }))
+const schism = commandIn({ cwd })
+const latest = (name: string): string => join(cwd, 'results/runs/latest', name)
+const storedOutcome = (): string => JSON.parse(readFileSync(latest('verdict.json'), 'utf8')).outcome
+const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3')
+
+test('a history that was cut off is not valid, and does not replace the stored violation', async () => {
+  expect((await schism('replay', finding)).exitCode).toBe(1)
+  const lines = readFileSync(latest('history.jsonl'), 'utf8').split('\n')
+  writeFileSync(latest('history.jsonl'), `${lines.slice(0, 4).join('\n')}\n`)
+  const { exitCode, stdout } = await schism('check', 'latest')
+  expect([exitCode, storedOutcome()]).toEqual([2, 'violation'])
+  expect(stdout).toContain('the history has 4 events')
+})
+
+test('a check that runs out of time does not replace a verdict', async () => {
+  expect((await schism(...'test raft --cluster sim --time-limit 20'.split(' '))).exitCode).toBe(0)
+  expect((await schism('check', 'latest', '--check-timeout', '1ms')).exitCode).toBe(2)
+  expect(storedOutcome()).toBe('valid')
+})
+
+test('an infrastructure failure of the run stays when its history is checked again', async () => {
+  expect((await schism(...'test raft --cluster sim --time-limit 2'.split(' '))).exitCode).toBe(0)
+  const verdict = JSON.parse(readFileSync(latest('verdict.json'), 'utf8'))
+  const reasons = [{ code: 'fault-not-healed', message: 'a link stayed cut' }]
+  writeFileSync(latest('verdict.json'), JSON.stringify({ ...verdict, outcome: 'error', reasons }))
+  expect([(await schism('check', 'latest')).exitCode, storedOutcome()]).toEqual([253, 'error'])
+})

@@ -1,0 +1,30 @@
+/** Rules for checking a stored run a second time. The new verdict must not know less than the stored one. */
+import { hasReason, outcomeOfReason } from '../../results/outcome.ts'
+import type { VerdictRecord } from '../../results/run.ts'
+import { withNotes, withReasons } from './record.ts'
+
+export interface Rechecked {
+  readonly verdict: VerdictRecord
+  /** Whether it takes the place of the stored verdict. */
+  readonly replaces: boolean
+}
+
+export const compareWithStored = (fresh: VerdictRecord, stored: VerdictRecord): Rechecked => {
+  // An error or an interrupt belongs to the run, and the history does not show it.
+  const lasting = stored.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
+  const verdict = withReasons(fresh, lasting)
+  const [now, before] = [fresh.events ?? 0, stored.events ?? 0]
+  if (now < before) {
+    const message = `the history has ${now} events, but had ${before} when its verdict was "${stored.outcome}"`
+    return {
+      verdict: withReasons(verdict, [{ code: 'history-shortened', message }]),
+      replaces: false,
+    }
+  }
+  const wasStopped = hasReason(fresh, 'out-of-time') || hasReason(fresh, 'out-of-memory')
+  if (wasStopped && fresh.valid === 'unknown' && stored.valid !== 'unknown') {
+    const note = `the stored verdict, "${stored.outcome}", stays, because this check did not end`
+    return { verdict: withNotes(verdict, [note]), replaces: false }
+  }
+  return { verdict, replaces: true }
+}

@@ -1,0 +1,90 @@
+/** What the verdicts of several runs mean together: for a test, for an expected violation, and for a search. */
+import {
+  type Conclusion,
+  conclude,
+  type Outcome,
+  outcomes,
+  type Reason,
+  VALID,
+} from '../../results/outcome.ts'
+import type { VerdictRecord } from '../../results/run.ts'
+
+type Judged = Pick<VerdictRecord, 'outcome' | 'reasons' | 'anomalies'>
+
+/** A conclusion, with a line on the expected violation if there is one. */
+export interface Summary extends Conclusion {
+  readonly expected?: string
+}
+
+/**
+ * Combines runs that must all be valid. With an expected violation, one run that shows it is a success instead, unless
+ * any run shows an anomaly that was not expected.
+ * @param expect the types of the expected anomalies, separated by commas; '' for any
+ * @param more further reasons why the runs together are not valid
+ */
+export const concludeRuns = (
+  verdicts: readonly Judged[],
+  expect?: string,
+  more: readonly Reason[] = [],
+): Summary => {
+  const reasons = [...verdicts.flatMap((verdict) => verdict.reasons), ...more]
+  if (verdicts.length === 0) reasons.push({ code: 'not-run', message: 'no run has ended' })
+  const found = verdicts.flatMap(({ anomalies }) => anomalies.map(({ type }) => type))
+  return applyExpectation(conclude(reasons, found.length > 0), found, expect)
+}
+
+const applyExpectation = (
+  plain: Conclusion,
+  found: readonly string[],
+  expect: string | undefined,
+): Summary => {
+  if (expect === undefined) return plain
+  const types = expect === '' ? found : expect.split(',')
+  const wanted = `expected ${expect === '' ? 'a violation' : `the violation ${types.join(' or ')}`}`
+  if (plain.outcome === 'valid') {
+    const expected = `${wanted}, found none`
+    return { ...conclude([{ code: 'not-reproduced', message: expected }]), expected }
+  }
+  if (plain.outcome !== 'violation')
+    return { ...plain, expected: `${wanted}, but there is no verdict` }
+  const others = [...new Set(found)].filter((type) => !types.includes(type))
+  if (others.length === 0) return { ...VALID, expected: `${wanted}: found it` }
+  const also = found.some((type) => types.includes(type)) ? 'and also ' : ''
+  return { ...plain, expected: `${wanted}, ${also}found ${others.join(', ')}` }
+}
+
+/** Counts the outcomes of a search, which may have millions of runs. */
+export class Tally {
+  readonly counts = Object.fromEntries(outcomes.map((one) => [one, 0])) as Record<Outcome, number>
+  /** The first reason of the first run with each outcome. */
+  readonly examples: Partial<Record<Outcome, Reason>> = {}
+  private readonly anomalies = new Set<string>()
+
+  get runs(): number {
+    return outcomes.reduce((sum, outcome) => sum + this.counts[outcome], 0)
+  }
+
+  /** @param name the run, for messages, such as `seed 7` */
+  add({ outcome, reasons: [reason], anomalies }: Judged, name: string): void {
+    this.counts[outcome]++
+    if (reason) this.examples[outcome] ??= { ...reason, message: `${name}: ${reason.message}` }
+    for (const { type } of anomalies) this.anomalies.add(type)
+  }
+
+  /**
+   * A search draws some runs that prove nothing, for example because their faults leave no node up. So it is valid if
+   * most of its runs are, and none has a violation or an error.
+   * @param more further reasons why the search is not valid
+   */
+  conclude(more: readonly Reason[], expect?: string): Summary {
+    const { counts, examples, anomalies } = this
+    const reasons = [...more, ...(examples.error ? [examples.error] : [])]
+    if (counts.valid + counts.violation <= counts.unknown) {
+      const why = examples.unknown ? `; ${examples.unknown.message}` : ''
+      const judged = counts.valid + counts.violation
+      const message = `${judged} of ${this.runs} runs have a verdict, which is too few${why}`
+      reasons.push({ code: 'too-few-verdicts', message })
+    }
+    return applyExpectation(conclude(reasons, anomalies.size > 0), [...anomalies], expect)
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * Coverage of a run: which message types reached nodes under which active faults. An election during a partition is a
+ * different situation than one without faults. A hunt that finds no new situations has exhausted its random choices.
+ */
+import type { History, HistoryEvent } from '../../checkers/history/history.ts'
+import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
+import type { LogLine } from '../../results/report/log-excerpt.ts'
+
+/** Separates the sorted names of active faults from the message type. */
+const SEPARATOR = ': '
+
+export class Situations {
+  private readonly activeFaults = new Map<number, string>()
+  /** Active faults → message types received meanwhile. */
+  private readonly seen = new Map<string, Set<string>>()
+  private current = new Set<string>()
+
+  constructor() {
+    this.updateCurrent()
+  }
+
+  /** Handles an event of the history: a fault that took effect or was healed. */
+  handleEvent({ process, f, type, value }: HistoryEvent): void {
+    if (process !== 'nemesis' || f === 'observe') return
+    const record = value as FaultRecord
+    if (record.phase === 'injected' && type === 'ok') this.activeFaults.set(record.episode, f)
+    else if (record.phase === 'healed') this.activeFaults.delete(record.episode)
+    else return
+    this.updateCurrent()
+  }
+
+  /** Records that a node received a message of this type. */
+  recordMessage(kind: string): void {
+    this.current.add(kind)
+  }
+
+  /** All situations, as `kill+partition: request-vote`. */
+  list(): readonly string[] {
+    return [...this.seen].flatMap(([faults, kinds]) =>
+      [...kinds].map((kind) => `${faults}${SEPARATOR}${kind}`),
+    )
+  }
+
+  private updateCurrent(): void {
+    const faults = [...new Set(this.activeFaults.values())].toSorted().join('+') || 'no fault'
+    const known = this.seen.get(faults)
+    this.current = known ?? new Set()
+    if (known === undefined) this.seen.set(faults, this.current)
+  }
+}
+
+/** The message type of a situation. */
+export const messageKindOf = (situation: string): string =>
+  situation.slice(situation.indexOf(SEPARATOR) + SEPARATOR.length)
+
+/** The active faults of a situation; empty for `no fault`. */
+export const faultsIn = (situation: string): readonly string[] => {
+  const text = situation.slice(0, situation.indexOf(SEPARATOR))
+  return text === 'no fault' ? [] : text.split('+')
+}
+
+/**
+ * The situations of a real system, whose messages schism cannot see. Answers, kinds of errors, changes of leader and
+ * kinds of warnings in the logs take their place.
+ */
+export const listSituations = (history: History, lines: readonly LogLine[]): readonly string[] => {
+  const situations = new Situations()
+  const warnings = lines
+    .filter(({ trouble, at }) => trouble && at !== undefined)
+    .toSorted((a, b) => b.at! - a.at!)
+  let leaders: string | undefined
+  for (const event of history) {
+    while (warnings.length > 0 && warnings.at(-1)!.at! <= event.time)
+      situations.recordMessage(kindOfLine(warnings.pop()!))
+    situations.handleEvent(event)
+    const primaries = readPrimaries(event)
+    if (primaries === undefined) {
+      if (event.process !== 'nemesis' && event.type !== 'invoke')
+        situations.recordMessage(kindOf(event))
+    } else if (primaries !== '') {
+      if (leaders !== undefined && leaders !== primaries) situations.recordMessage('leader change')
+      leaders = primaries
+    }
+  }
+  return situations.list()
+}
+
+const readPrimaries = ({ process, f, value }: HistoryEvent): string | undefined => {
+  if (process !== 'nemesis' || f !== 'observe') return undefined
+  const observation = value as Observation
+  return observation.kind === 'primaries' ? observation.primaries.join() : undefined
+}
+
+/** The first words of a log line, without those that contain digits: times, addresses, ids. */
+const kindOfLine = ({ text }: LogLine): string =>
+  `log, ${(text.match(/\b[a-z]{3,}\b/gi) ?? []).slice(0, 12).join(' ')}`
+
+/** An outcome with the kind of its error: addresses, numbers and details do not count. */
+const kindOf = ({ type, error }: HistoryEvent): string =>
+  error === undefined
+    ? type
+    : `${type}, ${error
+        .replaceAll(/\S*\d\S*/g, '#')
+        .split(/[:;(\n]/)[0]!
+        .trim()
+        .slice(0, 60)}`

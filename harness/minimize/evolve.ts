@@ -1,0 +1,188 @@
+/**
+ * Minimizes a violation that delta debugging cannot: one that needs luck, so that nearly every change loses it. Keeps a
+ * population of runs that show the anomaly and plays random variants of them. A variant that shows it too replaces the oldest
+ * run. Runs that need less luck have more such variants, so they take over, and then operations and faults can be removed.
+ * This is a Moran process (Moran, "Random processes in genetics", 1958).
+ */
+import type { RunRecord } from '../../results/run.ts'
+import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import type { PlannedCall, PlannedEpisode } from '../../results/schedule.ts'
+import type { Random } from '../plugin/random.ts'
+import type { System } from '../plugin/system.ts'
+import { random } from '../random.ts'
+import { aimAt } from '../schedule/targets.ts'
+import {
+  fewerNodes,
+  findProofCalls,
+  gatherAtFaults,
+  replaceTriggers,
+  rounded,
+  shorterGaps,
+  smallerOptions,
+  withCalls,
+  withEpisodes,
+  withinSpan,
+  withoutInitialDelay,
+  withSetUp,
+} from './reductions.ts'
+import { isSmall, measureExcess, SMALL } from './size.ts'
+import type { Violation } from './violation.ts'
+
+export interface EvolveOptions {
+  readonly system: System
+  /** Calls that prepare the others (`findSetUp`). */
+  readonly setUp: readonly PlannedCall[]
+  /** Plays runs until one shows the anomaly; undefined if the time is up. */
+  readonly findViolation: (runs: Iterable<RunRecord>) => Promise<Violation | undefined>
+}
+
+const POPULATION = 8
+
+/** Returns the smallest run found: at once if one is small enough, otherwise when the time is up. */
+export const evolve = async (found: Violation, options: EvolveOptions): Promise<Violation> => {
+  const chance = random(found.run.seed).fork('evolve')
+  const population = [found]
+  let best = found
+  const drawVariants = function* (): Generator<RunRecord> {
+    for (;;)
+      yield drawVariant(chance.int(1, 3) === 1 ? best : chance.pick(population), chance, options)
+  }
+  while (!isSmall(best)) {
+    const next = await options.findViolation(drawVariants())
+    if (next === undefined) break
+    if (measureExcess(next) <= measureExcess(best)) best = next
+    if (population.push(next) > POPULATION) population.shift()
+  }
+  return best
+}
+
+interface Variation extends Pick<EvolveOptions, 'system'> {
+  readonly parent: Violation
+  readonly chance: Random
+}
+
+type Change = (run: RunRecord, variation: Variation) => RunRecord
+
+/** The run with times instead of triggers, and with its calls instead of the workload's. */
+const fixTimes = ({ run, executed, calls }: Violation, chance: Random): RunRecord =>
+  withCalls(pickOrKeep(run, replaceTriggers(run, executed), chance), calls)
+
+/** Variants of the same size, each with a new seed. Never ends. */
+export const drawNeighbours = function* (
+  parent: Violation,
+  system: System,
+  chance: Random,
+): Generator<RunRecord> {
+  for (;;) {
+    const changes = Array.from({ length: chance.int(1, 2) }, () => chance.pick(CHANGES))
+    const apply = (run: RunRecord, change: Change) => change(run, { parent, system, chance })
+    yield { ...changes.reduce(apply, fixTimes(parent, chance)), seed: chance.int(0, LARGEST_SEED) }
+  }
+}
+
+const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions): RunRecord => {
+  const variation = { ...options, parent, chance }
+  const same = fixTimes(parent, chance)
+  const cuts = [
+    ...(parent.calls.length > SMALL.operations ? [dropCalls, dropCalls, gatherCalls] : []),
+    ...(same.schedule.episodes.length > SMALL.episodes ? [dropEpisode, mergeEpisodes] : []),
+    dropBeginning,
+  ]
+  const isCut = chance.int(1, 3) > 1
+  const changes = [
+    ...(isCut ? [chance.pick(cuts)] : []),
+    ...Array.from({ length: chance.int(isCut ? 0 : 1, 2) }, () => chance.pick(CHANGES)),
+  ]
+  const run = changes.reduce((changed, change) => change(changed, variation), same)
+  // With the same seed, everything before the first change happens as before, including the lucky part. Only a new seed shows
+  // whether a run needs less luck.
+  const seed = isCut && chance.int(0, 1) === 0 ? run.seed : chance.int(0, LARGEST_SEED)
+  return { ...withSetUp(run, options.setUp), seed }
+}
+
+/** Removes neighbouring calls, or random ones; often spares those of the proof. */
+const dropCalls: Change = (run, { parent, chance }) => {
+  const { calls } = parent
+  const spared = new Set(chance.int(1, 4) > 1 ? findProofCalls(parent) : [])
+  const count = Math.ceil(calls.length ** Math.sqrt(chance.float()) / 2)
+  const from = chance.int(0, calls.length - count)
+  const order = chance.int(0, 1) === 0 ? calls : chance.shuffle(calls)
+  const dropped = new Set(order.slice(from, from + count))
+  return withCalls(
+    run,
+    calls.filter((call) => spared.has(call) || !dropped.has(call)),
+  )
+}
+
+const gatherCalls: Change = (run, { parent, chance }) =>
+  gatherAtFaults(run, findProofCalls(parent), chance.int(SMALL.operations - 1, 20), chance)
+
+const dropEpisode: Change = (run, { chance }) => {
+  const { episodes } = run.schedule
+  return withEpisodes(run, episodes.toSpliced(chance.int(0, episodes.length - 1), 1))
+}
+
+/** An episode lasts until the next one would have ended, instead of that one. */
+const mergeEpisodes: Change = (run, { chance }) => {
+  const { episodes } = run.schedule
+  const place = chance.int(0, episodes.length - 2)
+  const [one, next] = episodes.slice(place) as [PlannedEpisode, PlannedEpisode]
+  const at = Math.min(one.at!, next.at!)
+  const end = Math.max(one.at! + one.for, next.at! + next.for)
+  const merged = { ...chance.pick([one, next]), at, for: rounded(end - at) }
+  return withEpisodes(run, episodes.toSpliced(place, 2, merged))
+}
+
+const dropBeginning: Change = (run, { chance }) =>
+  withoutInitialDelay(withinSpan(run, rounded(run.timeLimitS * chance.float() ** 2), Infinity))
+
+/** A time from 1 ms to 0.5 s, earlier or later; s. */
+const drawShift = (chance: Random): number => chance.pick([-0.001, 0.001]) * 500 ** chance.float()
+
+const shifted = (at: number, by: number): number => rounded(Math.max(0, at + by))
+
+const changeEpisode =
+  (change: (episode: PlannedEpisode, run: RunRecord, chance: Random) => Partial<PlannedEpisode>) =>
+  (run: RunRecord, { chance }: Variation): RunRecord => {
+    const { episodes } = run.schedule
+    const place = chance.int(0, Math.max(0, episodes.length - 1))
+    const episode = episodes[place]
+    if (episode === undefined) return run
+    return withEpisodes(run, episodes.with(place, { ...episode, ...change(episode, run, chance) }))
+  }
+
+const changeCall =
+  (change: (call: PlannedCall, run: RunRecord, chance: Random) => Partial<PlannedCall>) =>
+  (run: RunRecord, { chance }: Variation): RunRecord => {
+    const { calls = [] } = run.schedule
+    const place = chance.int(0, Math.max(0, calls.length - 1))
+    const call = calls[place]
+    if (call === undefined) return run
+    const changed = calls.with(place, { ...call, ...change(call, run, chance) })
+    return withCalls(
+      run,
+      changed.toSorted((a, b) => a.at - b.at),
+    )
+  }
+
+const pickOrKeep = (run: RunRecord, variants: readonly RunRecord[], chance: Random): RunRecord =>
+  variants.length === 0 ? run : chance.pick(variants)
+
+/** Changes that keep the number of operations and faults. */
+const CHANGES: readonly Change[] = [
+  changeEpisode(({ at }, _, chance) => ({ at: shifted(at!, drawShift(chance)) })),
+  changeEpisode((one, _, chance) => ({ for: rounded(one.for * 3 ** (2 * chance.float() - 1)) })),
+  changeEpisode(({ plan }, { members }, chance) => ({
+    plan: aimAt(plan, chance.int(0, 1) === 0 ? 'primary' : [chance.pick(members).name]),
+  })),
+  changeCall(({ at }, _, chance) => ({ at: shifted(at, drawShift(chance)) })),
+  changeCall((_, { concurrency }, chance) => ({ thread: chance.int(0, concurrency - 1) })),
+  // Many races are between a call and the beginning or the end of a fault.
+  changeCall(({ at }, { schedule }, chance) => {
+    const edges = schedule.episodes.flatMap((one) => [one.at!, one.at! + one.for])
+    return { at: shifted(chance.pick([at, ...edges]), drawShift(chance) / 10) }
+  }),
+  (run, { chance }) => pickOrKeep(run, shorterGaps(run), chance),
+  (run, { system, chance }) => pickOrKeep(run, fewerNodes(run, system), chance),
+  (run, { system, chance }) => pickOrKeep(run, smallerOptions(run, system), chance),
+]

@@ -1,0 +1,243 @@
+/**
+ * Passes for runs that are exact but take seconds, as in the deterministic machine. Each candidate runs once, several
+ * at a time, and the boldest come first: they are the quickest to run and gain the most.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { MOST_DELAY_US } from '../../results/machine.ts'
+import type { RunRecord } from '../../results/run.ts'
+import { placeClient } from '../../results/run-parameters.ts'
+import type { PlannedCall } from '../../results/schedule.ts'
+import { round } from '../schedule/times.ts'
+import type { Minimizer, Pass, Strategy } from './minimizer.ts'
+import {
+  findProofCalls,
+  findSetUp,
+  replaceTriggers,
+  shorterFaults,
+  shorterGaps,
+  withCalls,
+  withEpisodes,
+  withoutInitialDelay,
+  withSetUp,
+} from './reductions.ts'
+import { measureRun, SMALL, weigh } from './size.ts'
+import type { Violation } from './violation.ts'
+
+const MOST_EPISODES = 2
+/** If the run stays large, the candidates get up to this many disturbances. */
+const MOST_SEEDS = 16
+const RACE_SEEDS = 8
+
+type Step = (found: Violation) => readonly RunRecord[]
+
+/** Keeps the first smaller candidate of these steps. @param seedOffset gives the candidates another disturbance */
+const keepFirstOf = (minimizer: Minimizer, steps: readonly Step[], seedOffset: number) => {
+  const scripted = toScript(minimizer.best)
+  const seeded = { ...scripted, run: { ...scripted.run, seed: scripted.run.seed + seedOffset } }
+  const runs = steps.flatMap((step) => step(seeded))
+  const distinct = new Map(runs.map((run) => [JSON.stringify([run.seed, run.schedule]), run]))
+  return minimizer.keepFirst(distinct.values())
+}
+
+const removeCallsAndFaults: Pass = async (minimizer) => {
+  const steps = [
+    keepProof(0),
+    chaseWrite,
+    isolateRace,
+    keepProof(SMALL.operations),
+    removeLaterCalls,
+    keepProof(32, 128),
+    removeEpisodes,
+    reseedRace,
+    removeCalls,
+  ]
+  for (let offset = 0; offset < MOST_SEEDS && !minimizer.isOver(); offset++) {
+    while (await keepFirstOf(minimizer, steps, offset));
+    const { operations, episodes } = measureRun(minimizer.best)
+    if (operations <= SMALL.operations && episodes <= MOST_EPISODES) break
+  }
+}
+
+const shorten: Pass = async (minimizer) => {
+  while (await keepFirstOf(minimizer, [shortenTimes], 0));
+}
+
+export const machineStrategy: Strategy = {
+  passes: [removeCallsAndFaults, shorten],
+  isRuledOut: (candidate, failed) => isPartOf(candidate, failed),
+  isSmaller: (found, best) => weigh(found) < weigh(best),
+}
+
+/** Whether a run has the faults of another one and some of its calls. If that one was valid, this one is not worth playing. */
+const isPartOf = ({ seed, schedule, machine }: RunRecord, other: RunRecord): boolean => {
+  if (!isDeepStrictEqual(machine?.disturbance, other.machine?.disturbance)) return false
+  if (seed !== other.seed || !isDeepStrictEqual(schedule.episodes, other.schedule.episodes))
+    return false
+  const calls = new Set(other.schedule.calls!.map((call) => JSON.stringify(call)))
+  return schedule.calls!.every((call) => calls.has(JSON.stringify(call)))
+}
+
+/** The same run with the recorded calls instead of the workload, and with times instead of triggers. */
+const toScript = (found: Violation): Violation => {
+  const [timed = found.run] = replaceTriggers(found.run, found.executed)
+  // A call is made a little later than planned. With its recorded time, it would drift with every candidate.
+  const planned = [...(timed.schedule.calls ?? [])]
+  const calls = found.calls.map((call) => {
+    const place = planned.findIndex(({ thread }) => thread === call.thread)
+    return place === -1 ? call : { ...call, at: planned.splice(place, 1)[0]!.at }
+  })
+  return { ...found, calls, run: withCalls(timed, calls) }
+}
+
+/** Keeps the calls of the proof, filled up to a size with others near them; first with the faults of that time only, then with all. */
+const keepProof =
+  (...sizes: readonly number[]): Step =>
+  (found) => {
+    const { run, calls } = found
+    const all = findProofCalls(found)
+    const proving = all.length > SMALL.operations ? all.slice(-SMALL.operations / 2) : all
+    const distance = ({ at, key }: PlannedCall): number =>
+      Math.min(...proving.map((one) => Math.abs(one.at - at) * (one.key === key ? 1 : 10)))
+    const nearest = calls.toSorted((a, b) => distance(a) - distance(b))
+    return sizes
+      .map((size) => Math.max(size, proving.length))
+      .filter((count) => count > 0 && count < calls.length)
+      .flatMap((count) => {
+        const some = nearest.slice(0, count).toSorted((a, b) => a.at - b.at)
+        const fewer = withCalls(run, some)
+        const during = run.schedule.episodes.filter(
+          ({ at = 0, for: length }) => at <= some.at(-1)!.at + 1 && at + length >= some[0]!.at - 1,
+        )
+        return [withoutInitialDelay(withEpisodes(fewer, during)), fewer]
+      })
+      .map((candidate) => withSetUp(candidate, findSetUp(calls)))
+  }
+
+/** Calls that begin within this time may race with each other, and those that are `APART_S` apart do not; s. */
+const RACE_S = 0.02
+const APART_S = 0.1
+
+/**
+ * In a busy run, two calls of the proof meet by chance. These variants make each such pair meet on purpose, and move the other
+ * calls out of the way. Both clients read first, because opening a connection would delay them.
+ */
+const isolateRace: Step = (found) => {
+  const { run, calls } = found
+  const proving = findProofCalls(found)
+  if (calls.length <= SMALL.operations || proving.length > SMALL.operations - 2) return []
+  const read = calls.find(({ f }) => f === 'read')
+  return [0, 1].flatMap((kept) =>
+    proving
+      .slice(1)
+      .flatMap((second, place) => {
+        const first = proving[place]!
+        if (first.thread === second.thread || second.at - first.at > RACE_S) return []
+        const meeting = Math.max(first.at, (place + 2) * APART_S)
+        const moved = proving.map((call, nth) => {
+          const offset = call.at - first.at
+          return {
+            ...call,
+            at: meeting + (call === second ? kept * offset : offset + (nth - place) * APART_S),
+          }
+        })
+        const opening = read
+          ? [first, second].map(({ thread }) => ({ ...read, thread, at: moved[0]!.at - APART_S }))
+          : []
+        const all = [...opening, ...moved].map((call) => ({ ...call, at: Math.max(0, call.at) }))
+        return [withSetUp(withoutInitialDelay(withCalls(run, all)), findSetUp(calls))]
+      })
+      .reverse(),
+  )
+}
+
+/** The longest that a write usually takes on an open connection; s. */
+const WRITE_S = 0.04
+
+/**
+ * Without faults, a stale read needs a replica that lags, which in a busy run happens by chance. These variants give one node the
+ * longest delay on purpose, repeat the last write of the proof elsewhere, and then read at that node again and again.
+ */
+const chaseWrite: Step = (found) => {
+  const { run, calls } = found
+  const proving = findProofCalls(found)
+  const [read, write] = [proving.at(-1), proving.findLast(({ f }) => f === 'write')]
+  const { machine, members, placement, concurrency, schedule } = run
+  const disturbance = machine?.disturbance
+  if (calls.length <= SMALL.operations || schedule.episodes.length > 0) return []
+  if (!machine || !disturbance || read?.f !== 'read' || write === undefined) return []
+  const serving = members.filter(({ serves }) => serves)
+  const nodeOf = (thread: number) => serving[placeClient(thread, placement, serving.length)]!.name
+  const threads = Array.from({ length: concurrency }, (_, thread) => thread)
+  const readers = new Map(threads.map((thread) => [nodeOf(thread), thread]))
+  readers.delete(nodeOf(write.thread))
+  return [...readers].map(([lagging, thread]) => {
+    const polls = SMALL.operations - 3
+    const at = 5 * APART_S
+    const chased = withCalls(run, [
+      { ...read, thread: write.thread, at: 0 },
+      { ...read, thread, at: 0 },
+      { ...write, at },
+      ...Array.from({ length: polls }, (_, nth) => ({
+        ...{ ...read, thread },
+        at: round(at + (WRITE_S * (nth + 1)) / polls),
+      })),
+    ])
+    const nodes = disturbance.nodes.map((node) => ({
+      ...node,
+      delayUs: node.name === lagging ? MOST_DELAY_US : 0,
+    }))
+    return {
+      ...chased,
+      machine: { ...machine, disturbance: { ...disturbance, seed: run.seed, nodes } },
+    }
+  })
+}
+
+/** Tries the small runs of a race with other seeds, and so with other delays. They are quicker than large runs, and gain more. */
+const reseedRace: Step = (found) => {
+  const isolated = isolateRace(found)
+  // If a fault is needed, the calls that are close together have probably met by chance.
+  if (isolated.length === 0 || found.run.schedule.episodes.length > 0) return []
+  const runs = [...isolated, ...keepProof(SMALL.operations)(found).slice(0, 1)]
+  return Array.from({ length: RACE_SEEDS }, (_, nth) =>
+    runs.map((run) => ({ ...run, seed: run.seed + (nth + 1) * MOST_SEEDS })),
+  ).flat()
+}
+
+/** Calls that begin after the last call of the proof rarely cause the violation. */
+const removeLaterCalls: Step = (found) => {
+  const lastS = Math.max(...findProofCalls(found).map(({ at }) => at))
+  const earlier = found.calls.filter(({ at }) => at <= lastS)
+  return earlier.length > 0 && earlier.length < found.calls.length
+    ? [withCalls(found.run, earlier)]
+    : []
+}
+
+/** The list without one half, without one quarter, and so on, for at most `mostParts` parts. */
+const withoutParts = <T>(list: readonly T[], mostParts: number): readonly (readonly T[])[] =>
+  [2, 4, 8, 16]
+    .filter((parts) => parts <= mostParts)
+    .flatMap((parts) => {
+      const size = Math.ceil(list.length / parts)
+      return list.flatMap((_, at) => (at % size === 0 ? [list.toSpliced(at, size)] : []))
+    })
+
+const removeEpisodes: Step = ({ run }) =>
+  withoutParts(run.schedule.episodes, 16).map((episodes) => withEpisodes(run, episodes))
+
+/** A small proof needs all of its calls, so only others are removed. */
+const removeCalls: Step = (found) => {
+  const { run, calls } = found
+  const proving = findProofCalls(found)
+  const needed = proving.length <= 3 ? proving : []
+  const others = calls.filter((call) => !needed.includes(call))
+  return withoutParts(others, calls.length > SMALL.operations ? 8 : 4)
+    .map((kept) => calls.filter((call) => kept.includes(call) || needed.includes(call)))
+    .map((kept) => withCalls(run, kept))
+}
+
+/** Only cuts that save a second are worth a run. */
+const shortenTimes: Step = ({ run }) =>
+  [withoutInitialDelay(run), ...shorterFaults(run), ...shorterGaps(run).slice(0, 2)].filter(
+    ({ timeLimitS }) => timeLimitS < run.timeLimitS,
+  )

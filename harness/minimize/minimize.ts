@@ -1,0 +1,199 @@
+/** Minimizes a violation on any backend, and stores the smallest run as a finding. */
+import { existsSync, rmSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
+import { errorsOf, hasReason } from '../../results/outcome.ts'
+import type { RunRecord } from '../../results/run.ts'
+import { pointLatest } from '../../results/store.ts'
+import { type ViolationShare, withInterval } from '../../results/violation-share.ts'
+import { type Catalog, find } from '../catalog.ts'
+import { monotonicMs } from '../clock.ts'
+import { UsageError } from '../errors.ts'
+import {
+  describeResult,
+  describeRun,
+  type Executor,
+  type Job,
+  type RunResult,
+  searchJob,
+} from '../executor/executor.ts'
+import { measureReproduction, repetitionsOf, reproduces } from '../executor/reproduction.ts'
+import { backends } from '../run/backends.ts'
+import { checkSchedule } from '../schedule/check.ts'
+import { topologyOf } from '../schedule/topology.ts'
+import { type Effort, type Finding, storeFinding } from './finding.ts'
+import { machineStrategy } from './machine-passes.ts'
+import { type Candidates, Minimizer } from './minimizer.ts'
+import { realTimeStrategy } from './real-time-passes.ts'
+import { minimizeSeveralRuns } from './several-runs.ts'
+import { simulationStrategy } from './simulation-passes.ts'
+import { describeSize, measureRun } from './size.ts'
+import { findViolation, type Violation } from './violation.ts'
+
+export interface MinimizeOptions {
+  readonly executor: Executor
+  readonly catalog: Catalog
+  /** No run starts after this time, ms. */
+  readonly limitMs: number
+  /** How the violation was found. */
+  readonly effort: Effort
+  /** Other runs that may show the same anomaly and be easier to minimize; may be endless. */
+  readonly similarRuns?: Iterable<RunRecord> | undefined
+  /** A folder of findings to which to add this one. */
+  readonly findings?: string | undefined
+  readonly printLine: (line: string) => void
+  /** Ends minimizing. The smallest run so far is still stored. */
+  readonly signal: AbortSignal
+}
+
+export interface Minimized extends Finding {
+  /** Runs that were executed for it. */
+  readonly candidates: number
+  /** In real time: how often the smallest run showed the anomaly again. */
+  readonly repeated?: ViolationShare
+}
+
+/** Limit for the checkers of a simulated candidate, ms. One that takes longer is no simplification. */
+const CANDIDATE_CHECK_MS = 3000
+/** After so many failures of the infrastructure in a row, the next run would fail too. */
+const MOST_FAILURES = 3
+/** In real time, the last part of the time is for repeating the smallest run. */
+const REPETITIONS = { runs: 5, share: 0.3 }
+
+/** @throws StoreError, EnvironmentError if the smallest run cannot be stored */
+export const minimize = async (found: Violation, options: MinimizeOptions): Promise<Minimized> => {
+  const { executor, catalog, limitMs, similarRuns, printLine, signal } = options
+  const { isInMemory, isDeterministic } = backends[found.run.cluster]
+  const begun = monotonicMs()
+  const candidates = new ExecutedCandidates(found.anomaly.type, options)
+  const now = (): number =>
+    signal.aborted || candidates.hasFailed ? Number.POSITIVE_INFINITY : monotonicMs()
+  const slowStrategy = isDeterministic ? machineStrategy : realTimeStrategy
+  const strategy = isInMemory ? simulationStrategy : slowStrategy
+  const system = find('system', catalog.systems, found.run.system)
+  const start = (violation: Violation, until: number) =>
+    new Minimizer(withScheduleOnly(violation), strategy, { system, candidates, now, until })
+  const announce = (violation: Violation): void =>
+    printLine(
+      `seed ${violation.run.seed} shows ${violation.anomaly.type} (${describeSize(measureRun(violation))}); minimizing`,
+    )
+  const reducingMs = isDeterministic ? limitMs : limitMs * (1 - REPETITIONS.share)
+  if (!isInMemory) announce(found)
+  const { first, smallest } = isInMemory
+    ? await minimizeSeveralRuns(found, {
+        now,
+        limitMs,
+        shrink: (violation, until) => start(violation, until).run(),
+        findNext: (until) => start(found, until).find(similarRuns ?? []),
+        progress: announce,
+      })
+    : { first: found, smallest: await start(found, begun + reducingMs).run() }
+  const isLate = monotonicMs() >= begun + reducingMs
+  printLine(`minimized to ${describeSize(measureRun(smallest))}`)
+  const repeated = isDeterministic
+    ? undefined
+    : await measureReproduction({
+        executor,
+        jobs: repetitionsOf({ spec: smallest.run, keep: 'never' }, REPETITIONS.runs),
+        anomaly: found.anomaly.type,
+        isEnough: () => now() >= begun + limitMs,
+        signal,
+      })
+  candidates.removeFoldersExcept(smallest.result.folder)
+  const shrinkMs = monotonicMs() - begun
+  const finding = await storeFinding({ first, smallest, shrinkMs }, options)
+  if (isLate && !isInMemory)
+    printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
+  return {
+    ...finding,
+    candidates: candidates.count,
+    ...(repeated?.runs && { repeated: withInterval(repeated) }),
+  }
+}
+
+/** Candidates have a schedule of their own, so the parameters that made the first one no longer apply. */
+const withScheduleOnly = (violation: Violation): Violation => {
+  const { template: _, quietTimeS: __, faultIntervalS: ___, ...run } = violation.run
+  return { ...violation, run }
+}
+
+/** Executes the candidates for one anomaly. */
+export class ExecutedCandidates implements Candidates {
+  count = 0
+  last: RunResult | undefined
+  private failures = 0
+  private readonly folders: string[] = []
+
+  constructor(
+    private readonly anomaly: string,
+    private readonly options: Pick<
+      MinimizeOptions,
+      'executor' | 'catalog' | 'printLine' | 'signal'
+    >,
+  ) {}
+
+  get hasFailed(): boolean {
+    return this.failures >= MOST_FAILURES
+  }
+
+  async execute(...[runs, isEnough, onResult]: Parameters<Candidates['execute']>): Promise<void> {
+    const { executor, signal } = this.options
+    const { anomaly } = this
+    const jobs = function* (): Generator<Job> {
+      for (const run of runs)
+        yield backends[run.cluster].isInMemory
+          ? { ...searchJob(run), limits: { timeoutMs: CANDIDATE_CHECK_MS } }
+          : searchJob(run)
+    }
+    await measureReproduction({
+      executor,
+      jobs: jobs(),
+      anomaly,
+      isEnough: () => isEnough() || this.hasFailed,
+      signal,
+      onResult: (result, { spec }) => {
+        this.count++
+        this.last = result
+        if (result.folder !== undefined) this.folders.push(result.folder)
+        // An interrupted run is shorter than its plan says.
+        if (hasReason(result.verdict, 'interrupted')) return
+        const isShown = reproduces(result.verdict, anomaly)
+        if (!backends[spec.cluster].isInMemory) this.report(spec, result, isShown)
+        onResult(spec as RunRecord, isShown && findViolation(result, anomaly))
+      },
+    })
+  }
+
+  isPossible(run: RunRecord): boolean {
+    return isPossible(run, this.options.catalog)
+  }
+
+  /** Removes the stored candidates, and makes the one that stays the latest run. */
+  removeFoldersExcept(kept: string | undefined): void {
+    for (const folder of this.folders.splice(0))
+      if (folder !== kept) rmSync(folder, { recursive: true, force: true })
+    if (kept !== undefined && existsSync(kept)) pointLatest(dirname(kept), basename(kept))
+  }
+
+  private report(spec: Job['spec'], result: RunResult, isShown: boolean | undefined): void {
+    const known = `${isShown ? '' : 'no '}${this.anomaly}`
+    this.options.printLine(
+      `${describeRun(spec)}: ${isShown === undefined ? describeResult(result) : known}`,
+    )
+    // A fault that fails belongs to this candidate, and says nothing about the next one.
+    const isBroken = errorsOf(result.verdict).some(({ code }) => code !== 'fault-failed')
+    this.failures = isBroken && !isShown ? this.failures + 1 : 0
+  }
+}
+
+/** Whether the schedule is valid for the cluster: a targeted node may have been removed. */
+export const isPossible = (run: RunRecord, { systems, faults }: Catalog): boolean => {
+  const { system, schedule, nodes, timeLimitS } = run
+  const topology = topologyOf(find('system', systems, system), nodes)
+  try {
+    checkSchedule('', schedule, { faults, topology, timeLimitS })
+    return true
+  } catch (error) {
+    if (error instanceof UsageError) return false
+    throw error
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * The minimizer has one loop: it executes candidates until one shows the same anomaly, and continues with that one.
+ * Passes make the candidates. Which passes there are depends on what a run costs and on whether it repeats exactly:
+ * see `simulation-passes.ts`, `machine-passes.ts` and `real-time-passes.ts`.
+ */
+import type { RunRecord } from '../../results/run.ts'
+import { LARGEST_SEED } from '../../results/run-parameters.ts'
+import type { System } from '../plugin/system.ts'
+import type { Violation } from './violation.ts'
+
+/** One step of minimizing. */
+export type Pass = (minimizer: Minimizer) => Promise<unknown>
+
+/** Smaller variants of a run, the boldest first. */
+export type Reduction = (run: RunRecord) => readonly RunRecord[]
+
+export interface Strategy {
+  readonly passes: readonly Pass[]
+  /** Whether a candidate is not worth a run, because this other one did not show the anomaly. */
+  isRuledOut?(candidate: RunRecord, failed: RunRecord): boolean
+  /** Whether a candidate that shows the anomaly replaces the best one; absent: always. */
+  isSmaller?(found: Violation, best: Violation): boolean
+  /** The share of the time that one candidate may take, with all its seeds; absent: all of it. */
+  readonly candidateShare?: number
+}
+
+/** Executes candidates. Tests replace it with a function of the run. */
+export interface Candidates {
+  /**
+   * Executes runs in order, several at a time, until there are none left or `isEnough` says so.
+   * @param onResult gets the violation if the run shows the anomaly, false if it is valid, and otherwise undefined
+   */
+  execute(
+    runs: Iterable<RunRecord>,
+    isEnough: () => boolean,
+    onResult: (run: RunRecord, shown: Violation | false | undefined) => void,
+  ): Promise<unknown>
+  /** Whether a run can be planned: it may target a node that was removed. */
+  isPossible(run: RunRecord): boolean
+}
+
+export interface MinimizerOptions {
+  readonly system: System
+  readonly candidates: Candidates
+  /** The current time and the end of the time for minimizing, ms. No run starts after it. */
+  readonly now: () => number
+  readonly until: number
+}
+
+export class Minimizer {
+  /** The smallest run so far. */
+  best: Violation
+  /** How often a candidate has replaced it. */
+  improvements = 0
+  /** How many seeds a candidate gets unless its pass says otherwise. */
+  seeds = 1
+  readonly system: System
+  /** The end of the current pass, ms. */
+  private until: number
+  private readonly candidateMs: number
+  private failed: RunRecord[] = []
+
+  constructor(
+    readonly first: Violation,
+    private readonly strategy: Strategy,
+    private readonly options: MinimizerOptions,
+  ) {
+    this.best = first
+    this.system = options.system
+    this.until = options.until
+    this.candidateMs = (options.until - options.now()) * (strategy.candidateShare ?? 1)
+  }
+
+  /** Runs all passes, and returns the smallest run with the same anomaly. */
+  async run(): Promise<Violation> {
+    for (const pass of this.strategy.passes) if (!this.isOver()) await pass(this)
+    return this.best
+  }
+
+  isOver(): boolean {
+    return this.options.now() >= this.until
+  }
+
+  /** Gives a pass a share of the remaining time. */
+  async withinShare(share: number, pass: Pass): Promise<void> {
+    const { until } = this
+    const now = this.options.now()
+    this.until = Math.min(until, now + (until - now) * share)
+    await pass(this)
+    this.until = until
+  }
+
+  /** Lets candidates run again that have failed before. */
+  forgetFailures(): void {
+    this.failed = []
+  }
+
+  /** The loop: executes runs until one shows the anomaly and is wanted, or the time is over. @param runs may be endless */
+  async find(
+    runs: Iterable<RunRecord>,
+    isWanted = (_: Violation) => true,
+    limitMs = Number.POSITIVE_INFINITY,
+  ): Promise<Violation | undefined> {
+    let found: Violation | undefined
+    await this.execute(runs, limitMs, {
+      isEnough: () => found !== undefined,
+      onViolation: (violation) => {
+        if (isWanted(violation)) found ??= violation
+      },
+    })
+    return found
+  }
+
+  /** Executes a run with several seeds, and returns those that show the anomaly, the lowest seed first. */
+  async findAll(run: RunRecord, seeds: number): Promise<readonly Violation[]> {
+    const found: Violation[] = []
+    await this.execute(withNextSeeds(run, seeds), this.candidateMs, {
+      isEnough: () => false,
+      onViolation: (violation) => void found.push(violation),
+    })
+    return found.sort((a, b) => a.run.seed - b.run.seed)
+  }
+
+  /** Keeps the first of some candidates that shows the anomaly and is smaller. @returns whether there was one */
+  async keepFirst(runs: Iterable<RunRecord>): Promise<boolean> {
+    const before = this.improvements
+    const keep = (found: Violation): boolean => {
+      const { isSmaller = () => this.improvements === before } = this.strategy
+      if (!isSmaller(found, this.best)) return false
+      this.best = found
+      this.improvements++
+      return true
+    }
+    return (await this.find(runs, keep, this.candidateMs)) !== undefined
+  }
+
+  /** Removing something changes the random choices for the rest of a run, so a candidate gets several seeds. */
+  tryCandidate(run: RunRecord, seeds = this.seeds): Promise<boolean> {
+    if (!this.options.candidates.isPossible(run)) return Promise.resolve(false)
+    return this.keepFirst(withNextSeeds(run, seeds))
+  }
+
+  /** Keeps the first variant that shows the anomaly, and starts again from it. */
+  async applyWhilePossible(reduction: Reduction): Promise<void> {
+    for (let isSmaller = true; isSmaller; ) {
+      isSmaller = false
+      for (const candidate of reduction(this.best.run)) {
+        if (this.isOver()) return
+        isSmaller = await this.tryCandidate(candidate)
+        if (isSmaller) break
+      }
+    }
+  }
+
+  /**
+   * Delta debugging on a list (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002):
+   * removes halves, then quarters, and at last single elements.
+   * @param wholeSeeds seeds for all parts of one size together. There are few large parts, so each gets more seeds
+   */
+  async removeParts<T>(
+    list: (run: RunRecord) => readonly T[],
+    put: (run: RunRecord, list: readonly T[]) => RunRecord,
+    wholeSeeds = 1,
+  ): Promise<void> {
+    const all = () => list(this.best.run)
+    const halve = (part: number): number => (part === 1 ? 0 : Math.ceil(part / 2))
+    for (let part = Math.ceil(all().length / 2); part >= 1; part = halve(part))
+      for (let from = 0; from < all().length; ) {
+        if (this.isOver()) return
+        const seeds = Math.min(wholeSeeds, Math.ceil((wholeSeeds * part) / all().length))
+        const rest = put(this.best.run, all().toSpliced(from, part))
+        // If the part was removed, the next part is now at this index.
+        if (!(await this.tryCandidate(rest, Math.max(seeds, this.seeds)))) from += part
+      }
+  }
+
+  private async execute(
+    runs: Iterable<RunRecord>,
+    limitMs: number,
+    listener: { isEnough(): boolean; onViolation(violation: Violation): void },
+  ): Promise<void> {
+    const { now, candidates } = this.options
+    const { isRuledOut } = this.strategy
+    const end = Math.min(this.until, now() + limitMs)
+    const isWorthRunning = (run: RunRecord): boolean =>
+      candidates.isPossible(run) && !this.failed.some((failed) => isRuledOut?.(run, failed))
+    const worthRunning = function* (): Generator<RunRecord> {
+      for (const run of runs) {
+        if (now() >= end) return
+        if (isWorthRunning(run)) yield run
+      }
+    }
+    await candidates.execute(worthRunning(), listener.isEnough, (run, shown) => {
+      if (shown) listener.onViolation(shown)
+      else if (isRuledOut !== undefined) this.failed.push(run)
+    })
+  }
+}
+
+/** A run with its own seed and the following ones. */
+export const withNextSeeds = function* (run: RunRecord, seeds: number): Generator<RunRecord> {
+  for (let nth = 0; nth < seeds; nth++)
+    yield { ...run, seed: (run.seed + nth) % (LARGEST_SEED + 1) }
+}

@@ -1,0 +1,65 @@
+/**
+ * Passes for runs in real time, where the same run does not always show its violation. Each candidate runs once in
+ * each of two rounds, and is kept if it shows the anomaly.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { RunRecord } from '../../results/run.ts'
+import { round } from '../schedule/times.ts'
+import type { Pass, Reduction, Strategy } from './minimizer.ts'
+import { withCalls, withEpisodes } from './reductions.ts'
+
+/** A candidate that shows the anomaly in half of its runs is rejected once in four times. */
+export const ROUNDS = 2
+
+const SHORTEST_S = 2
+const FEWEST_CLIENTS = 2
+/** Time before the first fault and after the last one, s. */
+const AROUND_S = { before: 1, after: 2 }
+
+/** A run that lists its calls needs all its time and clients. */
+const halve =
+  (name: 'timeLimitS' | 'concurrency', least: number): Reduction =>
+  (run) => {
+    const half = Math.ceil(run[name] / 2)
+    return !run.schedule.calls && half >= least && half < run[name]
+      ? [{ ...run, [name]: half }]
+      : []
+  }
+
+/** Moves all faults to the beginning, and ends the run soon after them. */
+const withoutDelays = (run: RunRecord): RunRecord | undefined => {
+  const { schedule, timeLimitS } = run
+  const { episodes } = schedule
+  const starts = episodes.flatMap(({ at }) => at ?? [])
+  if (schedule.calls || starts.length === 0 || starts.length < episodes.length) return undefined
+  const delay = Math.max(0, Math.min(...starts) - AROUND_S.before)
+  const moved = episodes.map((episode) => ({ ...episode, at: round(episode.at! - delay) }))
+  const end = Math.max(...moved.map(({ at, for: length }) => at + length)) + AROUND_S.after
+  if (Math.ceil(end) >= timeLimitS) return undefined
+  return { ...run, schedule: { episodes: moved }, timeLimitS: Math.ceil(end) }
+}
+
+/** All candidates run once before any is repeated: what is found first makes the others shorter. */
+const reduceOnce: Pass = async (minimizer) => {
+  minimizer.forgetFailures()
+  const { run } = minimizer.best
+  if (run.schedule.episodes.length > 0) await minimizer.tryCandidate(withEpisodes(run, []))
+  await minimizer.removeParts(({ schedule }) => schedule.episodes, withEpisodes)
+  const shorter = withoutDelays(minimizer.best.run)
+  if (shorter !== undefined) await minimizer.tryCandidate(shorter)
+  await minimizer.applyWhilePossible(halve('timeLimitS', SHORTEST_S))
+  await minimizer.applyWhilePossible(halve('concurrency', FEWEST_CLIENTS))
+  await minimizer.removeParts(({ schedule }) => schedule.calls ?? [], withCalls)
+}
+
+const describe = ({ schedule, timeLimitS, concurrency }: RunRecord) => [
+  schedule,
+  timeLimitS,
+  concurrency,
+]
+
+export const realTimeStrategy: Strategy = {
+  passes: Array(ROUNDS).fill(reduceOnce),
+  // Several ways may lead to the same candidate.
+  isRuledOut: (candidate, failed) => isDeepStrictEqual(describe(candidate), describe(failed)),
+}

@@ -1,0 +1,339 @@
+/**
+ * Reductions: pure functions that return slightly smaller variants of a run, with fewer clients or nodes, simpler
+ * targets, shorter faults or less waiting. They do not check whether a variant still shows the violation.
+ */
+
+import { formatOption } from '../../checkers/options.ts'
+import type { Json } from '../../checkers/shared/fault-events.ts'
+import type { RunRecord } from '../../results/run.ts'
+import { placeClient } from '../../results/run-parameters.ts'
+import type { ExecutedSchedule, PlannedCall, PlannedEpisode } from '../../results/schedule.ts'
+import { readOwnOptions } from '../options.ts'
+import type { Random } from '../plugin/random.ts'
+import type { System } from '../plugin/system.ts'
+import type { Violation } from './violation.ts'
+
+/** Time that a run continues after its last call, s, so that pending operations can complete. */
+const AFTERWARDS_S = 1
+/** Minimum length of faults and waits, s. */
+const SHORTEST_S = 0.05
+
+/** Replaces the run's fault episodes. */
+export const withEpisodes = (run: RunRecord, episodes: readonly PlannedEpisode[]): RunRecord =>
+  fitTimeLimit({ ...run, schedule: { ...run.schedule, episodes: [...episodes] } })
+
+/** Variants without any episode of one fault. */
+export const withoutOneFault = (run: RunRecord): readonly RunRecord[] => {
+  const { episodes } = run.schedule
+  const faults = [...new Set(episodes.map(({ fault }) => fault))]
+  if (faults.length < 2) return []
+  return faults.map((name) =>
+    withEpisodes(
+      run,
+      episodes.filter(({ fault }) => fault !== name),
+    ),
+  )
+}
+
+/** Replaces the workload's calls by these. */
+export const withCalls = (run: RunRecord, calls: readonly PlannedCall[]): RunRecord =>
+  fitTimeLimit({
+    ...run,
+    schedule: {
+      ...run.schedule,
+      calls: calls.map(({ at, thread, f, key, value }) => ({
+        at,
+        thread,
+        f,
+        ...(key === undefined ? {} : { key }),
+        value,
+      })),
+    },
+  })
+
+/** The calls of the proof. */
+export const findProofCalls = ({ calls, anomaly }: Violation): readonly PlannedCall[] =>
+  calls.filter(({ index }) => anomaly.ops.includes(index))
+
+/** The first calls, if they are of a kind that never comes again: they prepare the others, as `open` does in a bank. */
+export const findSetUp = (calls: readonly PlannedCall[]): readonly PlannedCall[] => {
+  const count = calls.findLastIndex(({ f }) => f === calls[0]!.f) + 1
+  const first = calls.slice(0, count)
+  return count < calls.length && first.every(({ f }) => f === calls[0]!.f) ? first : []
+}
+
+/** Makes one of these calls before everything else, unless the run still has one of their kind. */
+export const withSetUp = (run: RunRecord, setUp: readonly PlannedCall[]): RunRecord => {
+  const last = setUp.at(-1)
+  if (last === undefined || run.schedule.calls?.[0]?.f === last.f) return run
+  if (run.schedule.episodes.some(({ at }) => at === undefined)) return run
+  const later = startSooner(run, -1, -2 * SHORTEST_S)
+  return withCalls(later, [{ ...last, at: 0, thread: 0 }, ...later.schedule.calls!])
+}
+
+/**
+ * A variant with a few random calls from around the moments at which faults begin and end, or the proof's calls are made. The calls
+ * move closer to these moments.
+ */
+export const gatherAtFaults = (
+  run: RunRecord,
+  proving: readonly PlannedCall[],
+  most: number,
+  chance: Random,
+): RunRecord => {
+  const { episodes, calls = [] } = run.schedule
+  const edges = episodes.flatMap(({ at = 0, for: length }) => [at, at + length])
+  const moments =
+    edges.length > 0 && chance.int(0, 1) === 0 ? edges : [...edges, ...proving.map(({ at }) => at)]
+  const keys = new Set(proving.map(({ key }) => key))
+  const scale = chance.pick([1, 0.3, 0.1, 0.03])
+  const nearest = calls
+    .filter(({ key }) => keys.size === 0 || keys.has(key))
+    .map((call) => {
+      const offset = moments
+        .map((at) => call.at - at)
+        .reduce((a, b) => (Math.abs(b) < Math.abs(a) ? b : a), call.at + SHORTEST_S)
+      const at = rounded(Math.max(0, call.at - offset * (1 - scale)))
+      return { ...call, at, distance: Math.abs(offset) * (0.2 + chance.float()) }
+    })
+    .sort((a, b) => a.distance - b.distance)
+    .slice(0, most)
+  return withoutInitialDelay(
+    withCalls(
+      run,
+      nearest.sort((a, b) => a.at - b.at),
+    ),
+  )
+}
+
+/** The same run with each fault a little earlier or later, and shorter or longer. */
+export const shakeFaults = (run: RunRecord, chance: Random): RunRecord => {
+  const { episodes } = run.schedule
+  if (episodes.some(({ at }) => at === undefined)) return run
+  const draw = (): number => (chance.int(0, 1) === 0 ? 0 : 2 * chance.float() - 1)
+  const shaken = episodes.map((episode) => ({
+    ...episode,
+    at: rounded(Math.max(0, episode.at! + 2 * SHORTEST_S * draw())),
+    for: rounded(episode.for * 3 ** draw()),
+  }))
+  return withEpisodes(run, shaken)
+}
+
+/** Keeps the calls within a span of time, s, and the episodes that overlap it. */
+export const withinSpan = (run: RunRecord, from: number, to: number): RunRecord => {
+  const { episodes, calls = [] } = run.schedule
+  const kept = episodes.flatMap((one) => {
+    if (one.at === undefined) return [one]
+    const at = Math.max(one.at, from)
+    const length = rounded(one.at + one.for - at)
+    return at <= to && length > 0 ? [{ ...one, at, for: length }] : []
+  })
+  return withCalls(
+    withEpisodes(run, kept),
+    calls.filter(({ at }) => from <= at && at <= to),
+  )
+}
+
+/** Sets the time limit to what the calls and faults need. */
+const fitTimeLimit = (run: RunRecord): RunRecord => {
+  const { episodes, calls } = run.schedule
+  const starts = episodes.map(({ at }) => at)
+  if (calls === undefined || starts.includes(undefined)) return run
+  const ends = episodes.map((episode) => episode.at! + episode.for)
+  const last = Math.max(0, ...calls.map(({ at }) => at))
+  return { ...run, timeLimitS: Math.ceil(Math.max(last + AFTERWARDS_S, ...ends)) }
+}
+
+/**
+ * Variants with one client fewer: another client makes its calls, preferably one of the same node. Also renumbers
+ * clients to close gaps.
+ */
+export const fewerClients = (run: RunRecord): readonly RunRecord[] => {
+  const calls = run.schedule.calls ?? []
+  const serving = run.members.filter(({ serves }) => serves).length
+  const used = [...new Set(calls.map(({ thread }) => thread))].toSorted((a, b) => b - a)
+  const moved = (from: number, to: number): RunRecord => {
+    const after = calls.map((call) => (call.thread === from ? { ...call, thread: to } : call))
+    const concurrency = 1 + Math.max(0, ...after.map(({ thread }) => thread))
+    return { ...withCalls(run, after), concurrency }
+  }
+  const nodeOf = (client: number): number => placeClient(client, run.placement, serving)
+  const distance = (from: number, to: number): number => (nodeOf(from) === nodeOf(to) ? 0 : 1)
+  const merges = used.flatMap((from) =>
+    used
+      .filter((to) => to < from)
+      .toSorted((a, b) => distance(from, a) - distance(from, b))
+      .map((to) => moved(from, to)),
+  )
+  const lower = used.flatMap((from) =>
+    Array.from({ length: from }, (_, to) => to)
+      .filter((to) => !used.includes(to))
+      .toSorted((a, b) => distance(from, a) - distance(from, b))
+      .slice(0, 2)
+      .map((to) => moved(from, to)),
+  )
+  const busiest = 1 + Math.max(0, ...used)
+  const idle = busiest < run.concurrency ? [{ ...run, concurrency: busiest }] : []
+  return [...idle, ...merges, ...lower]
+}
+
+/** The variant with clients spread over the nodes, as usual. */
+export const usualPlacement = (run: RunRecord): readonly RunRecord[] =>
+  run.placement === 'spread' ? [] : [{ ...run, placement: 'spread' }]
+
+/** Variants with fewer nodes, smallest first. */
+export const fewerNodes = (run: RunRecord, system: System): readonly RunRecord[] =>
+  system.sizes.allowed
+    .filter((nodes) => nodes > 1 && nodes < run.nodes)
+    .map((nodes) => ({
+      ...run,
+      nodes,
+      members: system.members(nodes).map((member) => ({ ...member })),
+    }))
+
+/** Variants with a smaller value for one option. For example, snapshots after fewer entries need fewer operations. */
+export const smallerOptions = (run: RunRecord, system: System): readonly RunRecord[] => {
+  const values = readOwnOptions(system, run.options)
+  return Object.entries(system.options).flatMap(([name, option]) => {
+    const current = values[name]
+    if (!('min' in option) || typeof current !== 'number') return []
+    return (option.drawn ?? [])
+      .filter((value) => value < current)
+      .toSorted((a, b) => a - b)
+      .map((value) => ({
+        ...run,
+        options: { ...run.options, [name]: formatOption(option, value) },
+      }))
+  })
+}
+
+/**
+ * Variants with times instead of triggers, as they happened, with the planned or with the actual targets. A trigger
+ * that counts operations would prevent removing them.
+ */
+export const replaceTriggers = (
+  run: RunRecord,
+  { executed }: ExecutedSchedule,
+): readonly RunRecord[] => {
+  const { episodes } = run.schedule
+  if (!episodes.some(({ when, until }) => when !== undefined || until !== undefined)) return []
+  const done = executed.flatMap((episode) =>
+    'skipped' in episode || episode.for <= 0 ? [] : [episode],
+  )
+  const variant = (planOf: (episode: (typeof done)[number]) => Json) =>
+    withEpisodes(
+      run,
+      done.map((episode) => ({
+        at: rounded(episode.at),
+        for: rounded(Math.min(episode.for, run.timeLimitS - episode.at)),
+        fault: episode.fault,
+        plan: planOf(episode),
+      })),
+    )
+  return [variant(({ planned }) => planned.plan), variant(({ plan }) => plan)]
+}
+
+/** Variants with fewer targets in one episode. */
+export const simplerTargets = (run: RunRecord): readonly RunRecord[] =>
+  run.schedule.episodes.flatMap((episode, place) =>
+    simplerTargetsOf(episode.plan).map((plan) =>
+      withEpisodes(run, run.schedule.episodes.with(place, { ...episode, plan })),
+    ),
+  )
+
+/** Target words, from few nodes to many. */
+const targetWords = ['one', 'minority', 'majority', 'all']
+
+/** Variants of a plan in which one list is shorter by one element, or one target word means fewer nodes. */
+const simplerTargetsOf = (plan: Json): readonly Json[] => {
+  if (typeof plan === 'string') return targetWords.slice(0, Math.max(0, targetWords.indexOf(plan)))
+  if (Array.isArray(plan)) {
+    const list = plan as readonly Json[]
+    const shorter = list.length > 1 ? list.map((_, place) => list.toSpliced(place, 1)) : []
+    return [
+      ...shorter,
+      ...list.flatMap((one, at) => simplerTargetsOf(one).map((less) => list.with(at, less))),
+    ]
+  }
+  if (typeof plan !== 'object' || plan === null) return []
+  return Object.entries(plan).flatMap(([name, value]) =>
+    simplerTargetsOf(value).map((less) => ({ ...plan, [name]: less })),
+  )
+}
+
+/** Variants in which one fault affects all packets instead of a random part, to remove chance. */
+export const certainFaults = (run: RunRecord): readonly RunRecord[] =>
+  run.schedule.episodes.flatMap((episode, place) => {
+    const { plan } = episode
+    if (typeof plan !== 'object' || plan === null || !('percent' in plan)) return []
+    if (plan.percent === 100) return []
+    const sure = { ...episode, plan: { ...plan, percent: 100 } }
+    return [withEpisodes(run, run.schedule.episodes.with(place, sure))]
+  })
+
+/** Variants with one episode half as long. */
+export const shorterFaults = (run: RunRecord): readonly RunRecord[] =>
+  run.schedule.episodes.flatMap((episode, place) => {
+    const half = Math.round(episode.for * 500) / 1000
+    if (half < SHORTEST_S) return []
+    return [withEpisodes(run, run.schedule.episodes.with(place, { ...episode, for: half }))]
+  })
+
+/** Variants in which one idle gap is almost removed or halved, longest gap first. */
+export const shorterGaps = (run: RunRecord): readonly RunRecord[] => {
+  const { episodes, calls = [] } = run.schedule
+  if (episodes.some(({ at }) => at === undefined)) return []
+  const moments = [
+    0,
+    ...calls.map(({ at }) => at),
+    ...episodes.flatMap(({ at, for: length }) => [at!, at! + length]),
+  ].toSorted((a, b) => a - b)
+  const gaps = moments
+    .map((to, place) => ({ from: moments[place - 1] ?? 0, to }))
+    .map(({ from, to }) => ({ from, length: to - from }))
+    .filter(({ length }) => length > 4 * SHORTEST_S)
+    .toSorted((a, b) => b.length - a.length)
+  return gaps.flatMap(({ from, length }) =>
+    [length - SHORTEST_S, length / 2].map((by) => startSooner(run, from, by)),
+  )
+}
+
+/** Removes the time before the first call or fault. */
+export const withoutInitialDelay = (run: RunRecord): RunRecord => {
+  const { episodes, calls = [] } = run.schedule
+  if (episodes.some(({ at }) => at === undefined)) return run
+  const first = Math.min(...calls.map(({ at }) => at), ...episodes.map(({ at }) => at!))
+  return first > SHORTEST_S ? startSooner(run, 0, first - SHORTEST_S) : run
+}
+
+/** Moves everything after a moment forward by `by` s. */
+const startSooner = (run: RunRecord, from: number, by: number): RunRecord => {
+  const moved = (at: number): number => rounded(at > from ? at - by : at)
+  const { episodes, calls = [] } = run.schedule
+  const earlier = episodes.map((episode) => {
+    const at = moved(episode.at!)
+    return { ...episode, at, for: rounded(moved(episode.at! + episode.for) - at) }
+  })
+  const after = withEpisodes(run, earlier)
+  return withCalls(
+    after,
+    calls.map((call) => ({ ...call, at: moved(call.at) })),
+  )
+}
+
+/** Slows down the run: multiplies all times by `pace`, and the length of faults additionally by `stay`. */
+export const slowedDown = (run: RunRecord, pace: number, stay: number): RunRecord => {
+  const { episodes, calls = [] } = run.schedule
+  const longer = episodes.map((episode) => ({
+    ...episode,
+    ...(episode.at === undefined ? {} : { at: rounded(episode.at * pace) }),
+    for: rounded(episode.for * pace * stay),
+  }))
+  return withCalls(
+    withEpisodes(run, longer),
+    calls.map((call) => ({ ...call, at: rounded(call.at * pace) })),
+  )
+}
+
+/** Rounds to a tenth of a millisecond. */
+export const rounded = (s: number): number => Math.round(s * 10_000) / 10_000

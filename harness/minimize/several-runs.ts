@@ -1,0 +1,53 @@
+/**
+ * Minimizes a violation. Some violations depend on a race that disappears when anything else is removed, so their runs
+ * stay large. Another run with the same anomaly is often easy to minimize. So if the first run is not small enough
+ * after part of the time, other runs are searched and minimized in the remaining time.
+ */
+import { isSmall, measureExcess } from './size.ts'
+import type { Violation } from './violation.ts'
+
+export interface SmallestOptions {
+  /** The current time, ms. */
+  readonly now: () => number
+  /** Time limit for everything, ms. */
+  readonly limitMs: number
+  /** Minimizes a run until a time, ms. */
+  readonly shrink: (found: Violation, until: number) => Promise<Violation>
+  /** Searches for another run with the same type of anomaly until a time, ms. */
+  readonly findNext: (until: number) => Promise<Violation | undefined>
+  /** Called with every run before it is minimized. */
+  readonly progress: (found: Violation) => void
+}
+
+/** A run before and after minimizing. */
+export interface Minimized {
+  readonly first: Violation
+  readonly smallest: Violation
+}
+
+/** Maximum number of violations that share the time. */
+const MOST_FINDS = 3
+
+/** Minimizes several runs with the same anomaly and returns the smallest. Stops at the first that is small enough. */
+export const minimizeSeveralRuns = async (
+  found: Violation,
+  options: SmallestOptions,
+): Promise<Minimized> => {
+  const { now, limitMs, shrink, findNext, progress } = options
+  const begun = now()
+  const shareMs = limitMs / MOST_FINDS
+  let best: Minimized | undefined
+  let first: Violation | undefined = found
+  for (let nth = 1; first !== undefined; nth++) {
+    progress(first)
+    const smallest = await shrink(first, begun + shareMs * Math.min(nth, MOST_FINDS))
+    if (best === undefined || measureExcess(smallest) < measureExcess(best.smallest))
+      best = { first, smallest }
+    if (isSmall(best.smallest) || now() >= begun + limitMs) break
+    // The last part of the time belongs to the smallest run so far.
+    const searchEnd = Math.min(now() + shareMs / 2, begun + limitMs - shareMs)
+    first = await findNext(searchEnd)
+  }
+  if (isSmall(best!.smallest) || now() >= begun + limitMs) return best!
+  return { first: best!.first, smallest: await shrink(best!.smallest, begun + limitMs) }
+}

@@ -1,0 +1,191 @@
+/**
+ * Passes for simulations, where a run takes milliseconds: fewer fault episodes, operations, clients and nodes, simpler
+ * targets, shorter faults, less waiting. Each candidate gets several seeds. If the run is still large after delta
+ * debugging, `evolve.ts` goes on with random variants.
+ */
+import type { RunRecord } from '../../results/run.ts'
+import type { PlannedCall } from '../../results/schedule.ts'
+import { random } from '../random.ts'
+import { drawNeighbours, evolve } from './evolve.ts'
+import type { Minimizer, Pass, Strategy } from './minimizer.ts'
+import {
+  certainFaults,
+  fewerClients,
+  fewerNodes,
+  findProofCalls,
+  findSetUp,
+  replaceTriggers,
+  shorterFaults,
+  shorterGaps,
+  simplerTargets,
+  slowedDown,
+  smallerOptions,
+  usualPlacement,
+  withCalls,
+  withEpisodes,
+  withinSpan,
+  withoutInitialDelay,
+  withoutOneFault,
+  withSetUp,
+} from './reductions.ts'
+import { isSmall } from './size.ts'
+
+/** Seeds per candidate: few at first, and more once the run is small. */
+const MOST_SEEDS = 32
+const FEWEST_SEEDS = 4
+/** Delta debugging gets this share of the time, and random variants the rest. */
+const SYSTEMATIC_SHARE = 1 / 3
+/** Once the run is small, delta debugging gets this share of the rest. Choosing a reliable variant needs time too. */
+const POLISH_SHARE = 0.5
+/** No candidate gets more than this share of the time, so that one that is slow or wrong does not use it up. */
+const MOST_SHARE = 1 / 12
+/** The earliest possible end of a run is searched to this precision, s. */
+const END_PRECISION_S = 0.25
+/** Lengths of the last part of a run that may suffice, s. */
+const TAILS_S = [0.5, 1, 2, 4]
+/** Simulated time to spend on a subset of the calls before giving up on it, over all seeds; s. */
+const PATIENCE_S = 150
+/** So few calls are cheap to simulate, so more seeds are worth trying; simulated s. */
+const FEW = { calls: 12, patienceS: 3000 }
+/** Calls on the same keys within this time of the proof are probably relevant, s. */
+const NEAR_S = 0.1
+/** Seeds for measuring how reliably a run reproduces, and factors by which it may become slower for that. */
+const STEADY_SEEDS = 16
+const RELIABLE_SEEDS = 12
+const STRETCHES = [1, 2, 4, 8]
+/** One in so many calls may suffice. */
+const THINNED = [64, 16, 4, 2]
+/** Numbers of final calls that may suffice. */
+const LAST = [8, 16, 32, 64]
+
+/** From here on, clients repeat their recorded calls instead of running the workload. */
+const useRecordedCalls: Pass = async (minimizer) => {
+  minimizer.seeds = FEWEST_SEEDS
+  await minimizer.tryCandidate(withCalls(minimizer.best.run, minimizer.best.calls), MOST_SEEDS)
+  await minimizer.applyWhilePossible((run) => replaceTriggers(run, minimizer.best.executed))
+}
+
+const setUpOf = ({ first }: Minimizer): readonly PlannedCall[] => findSetUp(first.calls)
+
+/**
+ * Ends the run as early as possible, and then starts it as late as possible, so that all further candidates are quick.
+ * An earlier end changes nothing before it, so the same seed suffices.
+ */
+const cutTime: Pass = async (minimizer) => {
+  let [tooEarly, end] = [0, minimizer.best.run.schedule.calls?.at(-1)?.at ?? 0]
+  while (end - tooEarly > END_PRECISION_S) {
+    const middle = (tooEarly + end) / 2
+    if (await minimizer.tryCandidate(withinSpan(minimizer.best.run, 0, middle), 1)) end = middle
+    else tooEarly = middle
+  }
+  for (const tailS of TAILS_S.filter((length) => length < end)) {
+    const tail = withoutInitialDelay(withinSpan(minimizer.best.run, end - tailS, end))
+    if (await minimizer.tryCandidate(withSetUp(tail, setUpOf(minimizer)), MOST_SEEDS)) return
+  }
+}
+
+const simplifySettings: Pass = async (minimizer) => {
+  await minimizer.applyWhilePossible(usualPlacement)
+  await minimizer.applyWhilePossible((run) => smallerOptions(run, minimizer.system))
+  await minimizer.applyWhilePossible(certainFaults)
+}
+
+/** Drops all calls after the last operation of the proof, because they cannot matter. */
+const dropLaterCalls: Pass = async (minimizer) => {
+  const { run, calls } = minimizer.best
+  const last = Math.max(...findProofCalls(minimizer.best).map(({ at }) => at))
+  const before = calls.filter(({ at }) => at <= last)
+  if (before.length < calls.length) await minimizer.tryCandidate(withCalls(run, before))
+}
+
+/**
+ * Tries small subsets: only the calls of the proof, calls near them, the last calls, or some of all calls, on the same
+ * keys or on all. Small subsets are cheap to run but need more seeds.
+ */
+const keepRelevantCalls: Pass = async (minimizer) => {
+  const { run, calls } = minimizer.best
+  const proving = findProofCalls(minimizer.best)
+  const keys = new Set(proving.map(({ key }) => key))
+  const related = calls.filter(({ key }) => keys.has(key))
+  const isLess = (some: readonly PlannedCall[]) => some.length > 0 && some.length < calls.length
+  const near = related.filter(({ at }) => proving.some((one) => Math.abs(one.at - at) < NEAR_S))
+  const recent = LAST.flatMap((most) => [related.slice(-most), calls.slice(-most)])
+  const thinned = THINNED.map((one) =>
+    calls.filter((call, nth) => nth % one === 0 || proving.includes(call)),
+  )
+  for (const some of [proving, near, ...recent, ...thinned, related].filter(isLess)) {
+    const candidate = withSetUp(withoutInitialDelay(withCalls(run, some)), setUpOf(minimizer))
+    if (candidate.schedule.calls!.length >= calls.length) continue
+    const patienceS = some.length <= FEW.calls ? FEW.patienceS : PATIENCE_S
+    const seeds = Math.round(patienceS / candidate.timeLimitS)
+    if (await minimizer.tryCandidate(candidate, Math.max(seeds, minimizer.seeds))) return
+  }
+}
+
+const reduceUntilStable: Pass = async (minimizer) => {
+  for (let before = -1; before < minimizer.improvements && !minimizer.isOver(); ) {
+    before = minimizer.improvements
+    // Large cuts come first.
+    await dropLaterCalls(minimizer)
+    await minimizer.applyWhilePossible(withoutOneFault)
+    await keepRelevantCalls(minimizer)
+    await minimizer.removeParts(({ schedule }) => schedule.episodes, withEpisodes, MOST_SEEDS)
+    await minimizer.applyWhilePossible(certainFaults)
+    await minimizer.removeParts(({ schedule }) => schedule.calls ?? [], withCalls, MOST_SEEDS)
+    await minimizer.applyWhilePossible((run) => fewerNodes(run, minimizer.system))
+    await minimizer.applyWhilePossible(fewerClients)
+    await minimizer.applyWhilePossible(simplerTargets)
+    await minimizer.applyWhilePossible(shorterFaults)
+    await minimizer.applyWhilePossible(shorterGaps)
+  }
+}
+
+const tryRandomVariants: Pass = async (minimizer) => {
+  minimizer.best = await evolve(minimizer.best, {
+    system: minimizer.system,
+    setUp: setUpOf(minimizer),
+    findViolation: (runs) => minimizer.find(runs),
+  })
+}
+
+const polish: Pass = (minimizer) => {
+  minimizer.seeds = MOST_SEEDS
+  return minimizer.withinShare(POLISH_SHARE, reduceUntilStable)
+}
+
+/**
+ * A violation that depends on single milliseconds is hard to understand and does not reproduce elsewhere. Runs the same
+ * operations and faults at several speeds, then with random changes, and keeps the variant that most seeds reproduce.
+ */
+const chooseMostReliable: Pass = async (minimizer) => {
+  const { run } = minimizer.best
+  let most = 0
+  const measure = async (candidate: RunRecord): Promise<void> => {
+    const showing = await minimizer.findAll(candidate, STEADY_SEEDS)
+    if (showing.length <= most) return
+    most = showing.length
+    minimizer.best = showing[0]!
+  }
+  for (const stay of STRETCHES)
+    for (const pace of STRETCHES)
+      if (most < STEADY_SEEDS) await measure(slowedDown(run, pace, stay))
+  const chance = random(run.seed).fork('neighbours')
+  while (most < RELIABLE_SEEDS && isSmall(minimizer.best)) {
+    const next = await minimizer.find(drawNeighbours(minimizer.best, minimizer.system, chance))
+    if (next === undefined) return
+    await measure(next.run)
+  }
+}
+
+export const simulationStrategy: Strategy = {
+  passes: [
+    useRecordedCalls,
+    cutTime,
+    simplifySettings,
+    (minimizer) => minimizer.withinShare(SYSTEMATIC_SHARE, reduceUntilStable),
+    tryRandomVariants,
+    polish,
+    chooseMostReliable,
+  ],
+  candidateShare: MOST_SHARE,
+}

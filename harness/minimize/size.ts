@@ -1,0 +1,46 @@
+/** Measures the size of a run: everything that a reader must understand. */
+import type { RunSize } from '../../results/finding.ts'
+import { counted } from '../../results/report/text.ts'
+import type { Violation } from './violation.ts'
+
+export const measureRun = ({ run, calls }: Violation): RunSize => ({
+  operations: calls.length,
+  episodes: run.schedule.episodes.length,
+  nodes: run.nodes,
+  clients: new Set(calls.map(({ thread }) => thread)).size,
+})
+
+/** Formats a size. */
+export const describeSize = ({ operations, episodes, nodes, clients }: RunSize): string =>
+  [
+    counted(operations, 'operation'),
+    counted(episodes, 'fault episode'),
+    counted(nodes, 'node'),
+    counted(clients, 'client'),
+  ].join(', ')
+
+/** A run of this size is easy to understand. */
+export const SMALL: Pick<RunSize, 'operations' | 'episodes'> = { operations: 10, episodes: 3 }
+
+export const isSmall = (violation: Violation): boolean => {
+  const { operations, episodes } = measureRun(violation)
+  return operations <= SMALL.operations && episodes <= SMALL.episodes
+}
+
+/** How far a run is from being small, for comparisons. A fault episode counts as much as a few operations. */
+export const measureExcess = (violation: Violation): number => {
+  const { operations, episodes } = measureRun(violation)
+  const faults = (Math.max(0, episodes - SMALL.episodes) * SMALL.operations) / SMALL.episodes
+  return Math.max(0, operations - SMALL.operations) + faults
+}
+
+/** Orders any two runs. One fault counts as much as five operations; the duration decides between runs of the same size. */
+export const weigh = ({ run: { schedule }, calls }: Violation): number => {
+  const { episodes, calls: planned = calls } = schedule
+  const times = [
+    ...planned.map(({ at }) => at),
+    ...episodes.map(({ at = 0, for: length }) => at + length),
+  ]
+  const total = times.reduce((sum, at) => sum + at, 0)
+  return planned.length + 5 * episodes.length + total / (total + 1)
+}

@@ -1,0 +1,72 @@
+/** Carries the result of a run and its files from a worker to the coordinator. */
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import { gunzip, gzip } from 'node:zlib'
+import { attempt, pointLatest } from '../../results/store.ts'
+import { EnvironmentError } from '../errors.ts'
+import type { RunResult } from '../executor/executor.ts'
+import type { Delivery } from './protocol.ts'
+
+/** Beyond this, the largest files of a run are left out. A string in Node holds at most 512 MB. */
+const MOST_BYTES = 256 * 2 ** 20
+
+/**
+ * Takes the files of a run out of a worker's store.
+ * @param to the coordinator's store, which replaces the worker's in all paths
+ */
+export const collectFiles = (result: RunResult, from: string, to: string): Delivery => {
+  const { folder } = result
+  if (folder === undefined) return { result, files: {} }
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  const found = names
+    .map((name) => ({ path: join(folder, name), stat: statSync(join(folder, name)) }))
+    .filter(({ stat }) => stat.isFile())
+    .toSorted((a, b) => a.stat.size - b.stat.size)
+  const files: Record<string, string> = {}
+  let bytes = 0
+  for (const { path, stat } of found) {
+    bytes += stat.size
+    // latin1 keeps every byte as it is.
+    const [old, fresh] = [from, to].map((text) => Buffer.from(text).toString('latin1'))
+    const text =
+      bytes > MOST_BYTES
+        ? `left out: ${stat.size} bytes are too many for the queue\n`
+        : readFileSync(path, 'latin1').replaceAll(old!, () => fresh!)
+    const name = path.slice(from.length + 1) + (bytes > MOST_BYTES ? '.left-out' : '')
+    files[name] = Buffer.from(text, 'latin1').toString('base64')
+  }
+  rmSync(folder, { recursive: true, force: true })
+  const moved = JSON.stringify(result, (_, value) =>
+    typeof value === 'string' ? value.replaceAll(from, () => to) : value,
+  )
+  return { result: JSON.parse(moved), files }
+}
+
+/** Writes the files of a run into the coordinator's store. @throws StoreError, EnvironmentError for a path outside the store */
+export const writeFiles = (files: Readonly<Record<string, string>>, store: string): void => {
+  for (const [name, content] of Object.entries(files)) {
+    const path = resolve(store, name)
+    if (!path.startsWith(`${resolve(store)}/`))
+      throw new EnvironmentError(`a worker sent the file ${name}, which is outside its run`)
+    attempt(path, 'cannot be written', () => {
+      mkdirSync(dirname(path), { recursive: true })
+      writeFileSync(path, Buffer.from(content, 'base64'))
+    })
+  }
+  const [first] = Object.keys(files)
+  if (first !== undefined) pointLatest(store, first.split('/')[0]!)
+}
+
+/** Compressing less than this would take longer than sending it. */
+const SMALL_BYTES = 2 ** 16
+
+export const packDelivery = async (delivery: Delivery): Promise<Buffer> => {
+  const text = JSON.stringify(delivery)
+  return text.length < SMALL_BYTES ? Buffer.from(text) : promisify(gzip)(text, { level: 1 })
+}
+
+export const unpackDelivery = async (packed: Buffer): Promise<Delivery> =>
+  JSON.parse(
+    (packed[0] === '{'.charCodeAt(0) ? packed : await promisify(gunzip)(packed)).toString(),
+  ) as Delivery

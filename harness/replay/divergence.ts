@@ -1,0 +1,25 @@
+/** Compares the history of a replay with a recorded one. */
+import type { RunSpec } from '../../results/run.ts'
+import type { RunResult } from '../executor/executor.ts'
+import { listChangedInputs } from '../vm/machine.ts'
+import { readHistoryLines } from './stop-at.ts'
+
+/**
+ * Says where a replay leaves the history in the folder `from`; undefined if it never does.
+ * @param isWhole false if the replay was stopped, so that it is only expected to be a prefix
+ */
+export const describeDivergence = (
+  recorded: RunSpec,
+  from: string,
+  { folder, run }: RunResult,
+  isWhole = true,
+): string | undefined => {
+  const [before, now] = [readHistoryLines(from), readHistoryLines(folder!)]
+  const at = (isWhole && before.length > now.length ? before : now).findIndex(
+    (_, nth) => before[nth] !== now[nth],
+  )
+  if (at === -1) return undefined
+  const changed = listChangedInputs(recorded.machine?.inputs, run?.machine?.inputs)
+  const why = changed.length === 0 ? '' : `; these inputs have changed: ${changed.join(', ')}`
+  return `the history differs from the recorded one from event ${at} on${why}`
+}

@@ -1,0 +1,76 @@
+/**
+ * The regression test of every finding under corpus/findings/: what was found in a build with a known mistake is
+ * found again by the same plan and not in the correct build; what was found in a correct build is mended.
+ * `node scripts/findings.mjs --again SYSTEM:BUG` hunts anew for one whose plan does not lead there any more.
+ */
+import { basename, dirname, join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { unlimited } from '../../checkers/checker.ts'
+import { findingFiles, listFindings } from '../../results/finding.ts'
+import { readHistory } from '../../results/formats/read.ts'
+import { files } from '../../results/store.ts'
+import { find, loadCatalog } from '../catalog.ts'
+import { planWorkload } from '../judge/plan-workload.ts'
+import { isSeeded } from '../minimize/finding.ts'
+import { planRun } from '../run/plan.ts'
+import { readFinding, specifyFinding } from '../run/request.ts'
+import { runInMemory } from '../run/simulate.ts'
+
+/** Seeds that a plan is played with, its own first. */
+const SEEDS = 48
+
+const root = join(import.meta.dirname, '../../corpus/findings')
+const catalog = await loadCatalog()
+/** Findings in containers have no simulation that could repeat them. */
+const folders = listFindings(root).filter(
+  (folder) => catalog.systems.get(basename(dirname(folder)))?.program !== undefined,
+)
+
+test('every seeded bug has one', () => {
+  const seeded = [...catalog.systems].flatMap(([name, { program, options }]) =>
+    program === undefined || options.bug?.type !== 'choice'
+      ? []
+      : options.bug.choices.filter((bug) => bug !== 'none').map((bug) => `${name}/${bug}`),
+  )
+  expect(seeded.length).toBeGreaterThan(80)
+  const names = folders.map((folder) => folder.slice(root.length + 1))
+  expect(seeded.filter((name) => !names.includes(name))).toEqual([])
+})
+
+describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (name) => {
+  const folder = join(root, name)
+  const plan = readFinding(join(folder, findingFiles.plan))!
+  const request = { ...specifyFinding(plan, catalog), cluster: 'sim' } as const
+  const judge = async (nth: number, options = {}) => {
+    const asked = { ...request, seed: plan.seed + nth, options: { ...request.options, ...options } }
+    return (await runInMemory(planRun(asked, catalog), catalog)).verdict
+  }
+
+  test('its history still has the same verdict', () => {
+    const run = planRun(request, catalog)
+    const { checkers } = planWorkload(run, find('workload', catalog.workloads, plan.workload))
+    const { history } = readHistory(join(folder, files.history))
+    const verdict = checkers[plan.violates.checker]!(history, unlimited)
+    expect(verdict.valid === false ? verdict.anomalies : []).toContainEqual(
+      expect.objectContaining({ type: plan.violates.anomaly, summary: plan.violates.summary }),
+    )
+  })
+
+  // A finding without a seeded bug is of a bug that has been fixed since.
+  if (isSeeded(plan))
+    test('its plan reproduces it, and shows no other anomaly', async () => {
+      const { anomaly, others = [] } = plan.violates
+      const expected = [anomaly, ...others].toSorted().join()
+      for (let nth = 0; nth < SEEDS; nth++) {
+        const types = new Set((await judge(nth)).anomalies.map(({ type }) => type))
+        if ([...types].toSorted().join() === expected) return
+      }
+      expect.fail(`no ${expected} with ${SEEDS} seeds`)
+    })
+
+  test('the correct build is valid', async () => {
+    const options = isSeeded(plan) ? { bug: 'none' } : {}
+    for (let nth = 0; nth < (isSeeded(plan) ? 4 : SEEDS); nth++)
+      expect(await judge(nth, options)).toMatchObject({ anomalies: [], reasons: [] })
+  })
+})

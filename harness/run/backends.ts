@@ -1,0 +1,84 @@
+/** What the engine must know about each backend: whether its runs repeat exactly, what they cost, and its defaults. */
+import { availableParallelism } from 'node:os'
+import type { ClusterName, RunParameters } from '../../results/run-parameters.ts'
+
+export interface Backend {
+  /** For messages, after "can run". */
+  readonly label: string
+  /** Whether the same specification always gives the same history. Such runs do not disturb each other. */
+  readonly isDeterministic: boolean
+  /** Whether a run takes milliseconds and needs no files, so that a search can afford thousands. */
+  readonly isInMemory: boolean
+  /** The usual duration of a run: an overhead in ms, and its time limit divided by the speed. */
+  readonly cost: { readonly overheadMs: number; readonly speed: number }
+  /** The same for a run that is certainly stuck. The first run of a real system also builds its images. */
+  readonly deadline: { readonly overheadMs: number; readonly speed: number }
+  /** Time limits of a hunt and of minimizing, ms, and the time with faults in each of its runs, s. */
+  readonly hunt: {
+    readonly budgetMs: number
+    readonly shrinkMs: number
+    readonly timeLimitS: number
+  }
+  /** Defaults that differ from those in `results/run-parameters.ts`. */
+  readonly defaults?: Partial<RunParameters>
+  /** The highest rate that a search draws, in operations per second. */
+  readonly maxRate?: number
+}
+
+const MINUTE_MS = 60_000
+
+const docker: Backend = {
+  label: 'containers',
+  isDeterministic: false,
+  isInMemory: false,
+  cost: { overheadMs: 20_000, speed: 1 },
+  deadline: { overheadMs: 30 * MINUTE_MS, speed: 1 / 2 },
+  hunt: { budgetMs: 10 * MINUTE_MS, shrinkMs: 5 * MINUTE_MS, timeLimitS: 20 },
+}
+
+const programs: Backend = {
+  label: 'programs',
+  isDeterministic: false,
+  isInMemory: false,
+  cost: { overheadMs: 5000, speed: 1 },
+  deadline: { overheadMs: 5 * MINUTE_MS, speed: 1 / 2 },
+  hunt: { budgetMs: 2 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 8 },
+}
+
+export const backends: Readonly<Record<ClusterName, Backend>> = {
+  docker,
+  sim: {
+    label: 'simulations',
+    isDeterministic: true,
+    isInMemory: true,
+    cost: { overheadMs: 500, speed: 20 },
+    deadline: { overheadMs: 2 * MINUTE_MS, speed: 1 / 2 },
+    hunt: { budgetMs: MINUTE_MS, shrinkMs: MINUTE_MS, timeLimitS: 10 },
+  },
+  vm: {
+    label: 'the deterministic machine',
+    isDeterministic: true,
+    isInMemory: false,
+    cost: { overheadMs: 90_000, speed: 0.2 },
+    deadline: { overheadMs: 45 * MINUTE_MS, speed: 1 / 60 },
+    hunt: { budgetMs: 30 * MINUTE_MS, shrinkMs: 15 * MINUTE_MS, timeLimitS: 8 },
+    // The machine has one slow processor, and the host needs several seconds for each of its seconds.
+    defaults: { rate: 40, timeLimitS: 10 },
+    maxRate: 50,
+  },
+  programs,
+  hosts: { ...docker, label: 'tests of hosts', cost: programs.cost },
+}
+
+/** Runs at the same time, unless the user says otherwise. A run in real time has the machine for itself. */
+export const usualConcurrency = (cluster: ClusterName): number =>
+  backends[cluster].isDeterministic ? availableParallelism() : 1
+
+/** The usual duration of a run, or the time after which it counts as stuck; ms. */
+export const estimateMs = (
+  { cluster, timeLimitS }: { readonly cluster: ClusterName; readonly timeLimitS: number },
+  kind: 'cost' | 'deadline' = 'cost',
+): number => {
+  const { overheadMs, speed } = backends[cluster][kind]
+  return overheadMs + (timeLimitS * 1000) / speed
+}

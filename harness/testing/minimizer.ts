@@ -1,0 +1,32 @@
+/** Runs the minimizer on a system that a test describes by a function. Its clock is the number of runs. */
+import type { RunRecord } from '../../results/run.ts'
+import type { Catalog } from '../catalog.ts'
+import { isPossible } from '../minimize/minimize.ts'
+import { Minimizer, type Strategy } from '../minimize/minimizer.ts'
+import type { Violation } from '../minimize/violation.ts'
+
+export interface FakeSystem {
+  readonly catalog: Catalog
+  readonly mostRuns: number
+  /** @param nth counts the runs from 1 */
+  show(run: RunRecord, nth: number): Violation | undefined | Promise<Violation | undefined>
+}
+
+export const minimizeWith = async (strategy: Strategy, found: Violation, fake: FakeSystem) => {
+  const executed: RunRecord[] = []
+  const smallest = await new Minimizer(found, strategy, {
+    system: fake.catalog.systems.get(found.run.system)!,
+    now: () => executed.length,
+    until: fake.mostRuns,
+    candidates: {
+      isPossible: (run) => isPossible(run, fake.catalog),
+      execute: async (runs, isEnough, onResult) => {
+        for (const run of runs) {
+          onResult(run, await fake.show(run, executed.push(run)))
+          if (isEnough()) return
+        }
+      },
+    },
+  }).run()
+  return { smallest, executed }
+}

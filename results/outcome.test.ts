@@ -1,0 +1,49 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { conclude, concludeWith, exitCodeOf, reasonCodes, VALID, VIOLATION } from './outcome.ts'
+
+const reasons = fc.array(fc.record({ code: fc.constantFrom(...reasonCodes), message: fc.string() }))
+const conclusions = fc.array(fc.tuple(reasons, fc.boolean()).map((args) => conclude(...args)))
+
+test('the exit code is that of the worst conclusion, in the documented order', () => {
+  const worstFirst = [
+    [VIOLATION, 1],
+    [concludeWith('interrupted', ''), 130],
+    [concludeWith('bug', ''), 255],
+    [concludeWith('usage', ''), 254],
+    [concludeWith('not-ready', ''), 253],
+    [concludeWith('out-of-time', ''), 2],
+    [VALID, 0],
+  ] as const
+  for (const [at, [, code]] of worstFirst.entries())
+    expect(
+      exitCodeOf(
+        worstFirst
+          .slice(at)
+          .map(([one]) => one)
+          .toReversed(),
+      ),
+    ).toBe(code)
+})
+
+test('the exit code is 0 only if something was judged, and nothing has a reason against it', () => {
+  expect(exitCodeOf([])).toBe(2)
+  for (const code of reasonCodes) expect(exitCodeOf([VALID, concludeWith(code, '')])).not.toBe(0)
+})
+
+test('the exit code is 1 exactly if there is a violation', () => {
+  fc.assert(
+    fc.property(conclusions, (some) => {
+      expect(exitCodeOf(some) === 1).toBe(some.some(({ outcome }) => outcome === 'violation'))
+    }),
+  )
+})
+
+test('the wording of a reason changes neither the outcome nor the exit code', () => {
+  fc.assert(
+    fc.property(reasons, fc.string(), (some, message) => {
+      const [before, after] = [conclude(some), conclude(some.map((one) => ({ ...one, message })))]
+      expect([after.outcome, exitCodeOf([after])]).toEqual([before.outcome, exitCodeOf([before])])
+    }),
+  )
+})

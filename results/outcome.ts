@@ -1,0 +1,133 @@
+/**
+ * How a run, a check or a whole command went, and the exit code that follows. Every command ends with a list of
+ * conclusions, and `exitCodeOf` is the only function that turns them into a number. Programs read the codes of
+ * reasons; the messages are for people.
+ */
+import { unknownCodes } from '../checkers/checker.ts'
+
+/** Worst first. A violation is evidence, so nothing that happens afterwards can hide it. */
+export const outcomes = ['violation', 'interrupted', 'error', 'unknown', 'valid'] as const
+export type Outcome = (typeof outcomes)[number]
+
+/** Reasons why there is no verdict. Checkers have those in `unknownCodes`. */
+const noVerdictCodes = [
+  ...unknownCodes,
+  /** A checker could not decide, and gave no code. */
+  'undecided',
+  'out-of-time',
+  'out-of-memory',
+  /** The operations fit two models, and only one of them finds a violation. */
+  'ambiguous-model',
+  /** The history has fewer events than when its run was judged. */
+  'history-shortened',
+  /** The run still goes on or was killed, or the time was over before it began. */
+  'not-run',
+  /** A violation was expected, and no run showed it. */
+  'not-reproduced',
+  /** Too few runs of a search have a verdict. */
+  'too-few-verdicts',
+] as const
+
+/** Failures of the machine, the container engine or a fault. They say nothing about the tested system. */
+const infrastructureCodes = [
+  'infrastructure',
+  /** An image or a commit does not build. */
+  'build-failed',
+  /** The cluster never served. */
+  'not-ready',
+  /** A fault could not be injected, or had no effect. */
+  'fault-failed',
+  'fault-not-healed',
+  'disk-full',
+  /** The run did not end in time. */
+  'run-timeout',
+  /** The process of the run died. */
+  'run-lost',
+] as const
+
+const usageCodes = ['usage', 'malformed-input'] as const
+
+export const reasonCodes = [
+  ...noVerdictCodes,
+  ...infrastructureCodes,
+  ...usageCodes,
+  'bug',
+  'interrupted',
+] as const
+export type ReasonCode = (typeof reasonCodes)[number]
+export type InfrastructureCode = (typeof infrastructureCodes)[number]
+
+/** Why an outcome is not valid, apart from a violation. */
+export interface Reason {
+  readonly code: ReasonCode
+  /** One line for people. */
+  readonly message: string
+  /** The checker that has no verdict. */
+  readonly checker?: string
+}
+
+export interface Conclusion {
+  readonly outcome: Outcome
+  readonly reasons: readonly Reason[]
+}
+
+export const VALID: Conclusion = { outcome: 'valid', reasons: [] }
+export const VIOLATION: Conclusion = { outcome: 'violation', reasons: [] }
+export const INTERRUPTION: Reason = { code: 'interrupted', message: 'interrupted' }
+
+const isOneOf = (codes: readonly ReasonCode[], { code }: Reason): boolean => codes.includes(code)
+
+/** Whether the same run might succeed on a second attempt. Only such runs are retried. */
+export const isInfrastructure = (reason: Reason): boolean => isOneOf(infrastructureCodes, reason)
+
+export const outcomeOfReason = (reason: Reason): Outcome => {
+  if (reason.code === 'interrupted') return 'interrupted'
+  return isOneOf(noVerdictCodes, reason) ? 'unknown' : 'error'
+}
+
+const rank = (outcome: Outcome): number => outcomes.indexOf(outcome)
+
+/**
+ * The conclusion that follows from some reasons, which it lists worst first. Without any, it is valid.
+ * @example conclude([{ code: 'out-of-time', message: '…' }]).outcome // 'unknown'
+ */
+export const conclude = (reasons: readonly Reason[], hasViolation = false): Conclusion => {
+  const sorted = reasons.toSorted((a, b) => rank(outcomeOfReason(a)) - rank(outcomeOfReason(b)))
+  if (hasViolation) return { outcome: 'violation', reasons: sorted }
+  return { outcome: sorted[0] ? outcomeOfReason(sorted[0]) : 'valid', reasons: sorted }
+}
+
+/** The conclusion that has one reason. */
+export const concludeWith = (code: ReasonCode, message: string): Conclusion =>
+  conclude([{ code, message }])
+
+/** The reasons that are errors, as opposed to limits of a checker. */
+export const errorsOf = ({ reasons }: Pick<Conclusion, 'reasons'>): readonly Reason[] =>
+  reasons.filter((reason) => outcomeOfReason(reason) === 'error')
+
+export const hasReason = ({ reasons }: Pick<Conclusion, 'reasons'>, code: ReasonCode): boolean =>
+  reasons.some((reason) => reason.code === code)
+
+export const exitCodes = {
+  valid: 0,
+  violation: 1,
+  unknown: 2,
+  infrastructure: 253,
+  usage: 254,
+  bug: 255,
+  interrupted: 130,
+} as const
+export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes]
+
+/**
+ * The exit code of the worst conclusion. An empty list is unknown, because nothing was judged.
+ * @example exitCodeOf([VALID, concludeWith('not-ready', 'n1 never answered')]) // 253
+ */
+export const exitCodeOf = (conclusions: readonly Conclusion[]): ExitCode => {
+  const worst = outcomes.find((outcome) => conclusions.some((one) => one.outcome === outcome))
+  if (worst !== 'error') return exitCodes[worst ?? 'unknown']
+  const reasons = conclusions.flatMap((one) => (one.outcome === 'error' ? one.reasons : []))
+  if (reasons.some(({ code }) => code === 'bug')) return exitCodes.bug
+  const isUsage = reasons.some((reason) => isOneOf(usageCodes, reason))
+  return isUsage ? exitCodes.usage : exitCodes.infrastructure
+}

@@ -1,0 +1,282 @@
+/**
+ * The parameters of a run, each declared once. From this table follow the options of `schism test`, `hunt` and
+ * `campaign`, the entries of `schism.config.ts`, the fields of `run.json` and of findings, the command that repeats a
+ * run, and the table in docs/ci.md. Files have the same limits as the command line.
+ *
+ * To add a parameter, add an entry here and read `run.NAME` where it takes effect.
+ */
+import { z } from 'zod'
+import {
+  describeExpected,
+  type OptionDeclaration,
+  type OptionValue,
+  parseOption,
+} from '../checkers/options.ts'
+
+/** Where a run takes place. `programs` and `hosts` follow from the system; the user chooses among the others. */
+export const clusterNames = ['docker', 'sim', 'vm', 'programs', 'hosts'] as const
+export type ClusterName = (typeof clusterNames)[number]
+
+export const LARGEST_SEED = 2 ** 31 - 1
+
+const clientPlacements = ['spread', 'pairs', 'together'] as const
+
+/** The number of the node that a client uses, counting only nodes that serve clients. */
+export const placeClient = (
+  client: number,
+  placement: (typeof clientPlacements)[number],
+  nodes: number,
+): number => {
+  const place = { spread: client, pairs: Math.floor(client / 2), together: 0 }
+  return place[placement] % nodes
+}
+
+const latencyLimit = { type: 'duration', summary: '', unit: 'ms', min: 0, max: 86_400_000 } as const
+
+/** Reads `p50=400ms,max=1s` as ms by quantile; a duration alone is the maximum. Undefined for another text. */
+export const parseLatencyGoals = (text: string): Readonly<Record<string, number>> | undefined => {
+  const goals = text.split(',').map((part) => {
+    const [, quantile = 'max', limit = ''] =
+      /^(?:(p50|p99|max)=)?([\d.]+m?s)$/.exec(part.replace('median', 'p50')) ?? []
+    const parsed = parseOption(latencyLimit, limit)
+    return [quantile, 'value' in parsed ? parsed.value : undefined]
+  })
+  return goals.some(([, ms]) => ms === undefined) ? undefined : Object.fromEntries(goals)
+}
+
+type Parameter = OptionDeclaration & {
+  /** A letter for the command line. */
+  readonly alias?: string
+}
+
+/** In the order in which the command that repeats a run has them. A duration's name ends with its unit. */
+export const runParameters = {
+  workload: {
+    type: 'text',
+    summary: 'what clients do: a workload from "schism list", or a file such as ./my-workload.ts',
+    alias: 'w',
+    usually: 'the first one that the system supports',
+  },
+  promise: {
+    type: 'text',
+    summary: 'guarantee to check, such as linearizable, eventual or snapshot-isolation',
+    usually: "the vendor's; for your own system linearizable",
+  },
+  template: {
+    type: 'text',
+    summary: 'predefined fault schedule: NAME or NAME:key=value,… (see "schism list")',
+    alias: 't',
+  },
+  lenientFaults: {
+    type: 'flag',
+    summary: 'continue with a warning if a fault has no effect',
+    default: false,
+  },
+  faults: {
+    type: 'text',
+    summary: 'faults to inject, separated by commas; none for a quiet run',
+    alias: 'f',
+    usually: 'none',
+  },
+  faultIntervalS: {
+    type: 'duration',
+    unit: 's',
+    min: 0.1,
+    max: 3600,
+    summary: 'mean length of a fault; the pauses between faults are a little shorter',
+    usually: '8s, less in short runs',
+  },
+  cluster: {
+    type: 'choice',
+    choices: ['docker', 'sim', 'vm'],
+    summary:
+      'docker; sim to simulate a reference system; vm for containers in a machine that replays exactly',
+    usually: 'docker if an engine answers',
+  },
+  nodes: {
+    type: 'integer',
+    min: 1,
+    max: 99,
+    summary: 'number of nodes',
+    usually: "the system's own",
+  },
+  timeLimitS: {
+    type: 'duration',
+    unit: 's',
+    min: 1,
+    max: 86_400,
+    summary: 'duration of a run, such as 90s or 5m',
+    default: 60,
+  },
+  quietTimeS: {
+    type: 'duration',
+    unit: 's',
+    min: 1,
+    max: 86_400,
+    summary: 'time without faults at the end of a run, in which the system must recover',
+    usually: 'none',
+  },
+  rate: {
+    type: 'number',
+    min: 0.1,
+    max: 1_000_000,
+    summary: 'operations per second, for all clients together',
+    default: 200,
+  },
+  concurrency: {
+    type: 'integer',
+    min: 1,
+    max: 10_000,
+    summary: 'number of concurrent clients',
+    default: 10,
+  },
+  placement: {
+    type: 'choice',
+    choices: clientPlacements,
+    summary:
+      'nodes that clients use: spread (one node after the other), pairs (every two clients share a node) or ' +
+      'together (all use the first node)',
+    default: 'spread',
+  },
+  operationTimeoutMs: {
+    type: 'duration',
+    unit: 'ms',
+    min: 10,
+    max: 3_600_000,
+    summary: 'timeout of an operation; after it the outcome is unknown',
+    default: 3000,
+  },
+  recoveryTimeoutMs: {
+    type: 'duration',
+    unit: 'ms',
+    min: 100,
+    max: 3_600_000,
+    summary: 'time in which the system must serve again at the end of a run',
+    usually: '60s for most systems, 30s for programs',
+  },
+  systemVersion: {
+    type: 'text',
+    summary:
+      'version of the system (see "schism list"), for all nodes or by node: n1=3.4.23,n2=3.5.30',
+    usually: "the system's usual one",
+  },
+  image: {
+    type: 'text',
+    summary: 'container image to test, for all nodes or by node',
+    usually: 'built from Debian packages',
+  },
+  expect: {
+    type: 'text',
+    summary: 'violation[:ANOMALY,…]: succeed only if a run finds this, and no other anomaly',
+  },
+  expectLatency: {
+    type: 'text',
+    summary:
+      'limits for the latency, such as p50=400ms,max=1s; for broadcast and g-set: the stable latency',
+  },
+  expectMessagesPerOp: {
+    type: 'number',
+    min: 0,
+    max: 1_000_000,
+    summary: 'with --program: limit for the messages between servers per operation',
+  },
+  expectAvailability: {
+    type: 'number',
+    min: 0,
+    max: 1,
+    summary: 'share of the operations that must get an answer, from 0 to 1',
+  },
+  seed: {
+    type: 'integer',
+    min: 0,
+    max: LARGEST_SEED,
+    summary: 'seed of all random choices; with several runs, that of the first',
+    usually: 'random',
+  },
+} as const satisfies Readonly<Record<string, Parameter>>
+
+type Table = typeof runParameters
+export type ParameterName = keyof Table
+export const parameterNames = Object.keys(runParameters) as readonly ParameterName[]
+
+type Stored<D extends OptionDeclaration> = D extends { readonly default: unknown }
+  ? z.ZodDefault<z.ZodType<OptionValue<D>, OptionValue<D>>>
+  : z.ZodExactOptional<z.ZodType<OptionValue<D>, OptionValue<D>>>
+
+const makeSchema = (declaration: OptionDeclaration): z.ZodType => {
+  const error = `expected ${describeExpected(declaration)}`
+  if (declaration.type === 'choice') return z.enum(declaration.choices, { error })
+  if (declaration.type === 'text') return z.string({ error }).min(1, { error })
+  if (declaration.type === 'flag') return z.boolean()
+  const number = declaration.type === 'integer' ? z.int({ error }) : z.number({ error })
+  return number.min(declaration.min, { error }).max(declaration.max, { error })
+}
+
+const declaredShape = Object.fromEntries(
+  Object.entries<OptionDeclaration>(runParameters).map(([name, declaration]) => {
+    const schema = makeSchema(declaration)
+    const { default: usual } = declaration
+    return [name, usual === undefined ? schema.exactOptional() : schema.default(usual)]
+  }),
+) as { readonly [Name in ParameterName]: Stored<Table[Name]> }
+
+/** The parameters as files have them. Parsing fills in the defaults. */
+export const parameterValues = z.object({
+  ...declaredShape,
+  faults: z.array(z.string()).readonly().default([]),
+  cluster: z.enum(clusterNames).exactOptional(),
+  /** The types of the expected anomalies, separated by commas; empty for any. */
+  expect: z.string().exactOptional(),
+  seed: declaredShape.seed.unwrap(),
+})
+export type RunParameters = z.output<typeof parameterValues>
+
+type Parsed = { readonly value: unknown } | { readonly problem: string }
+
+/** Texts with a grammar of their own. */
+const grammars: Partial<Record<ParameterName, (text: string) => Parsed>> = {
+  faults: (text) => ({ value: text.split(',').filter((name) => name !== '' && name !== 'none') }),
+  expect: (text) =>
+    /^violation(:|$)/.test(text)
+      ? { value: text.slice('violation:'.length) }
+      : { problem: 'expected violation or violation:ANOMALY' },
+  expectLatency: (text) =>
+    parseLatencyGoals(text) === undefined
+      ? { problem: 'expected limits such as p50=400ms,p99=500ms,max=1s' }
+      : { value: text },
+}
+
+/** Parses what a user wrote on the command line or in a configuration. Never throws. */
+export const parseParameter = (name: ParameterName, text: string): Parsed => {
+  const parsed = parseOption<OptionDeclaration>(runParameters[name], text)
+  return 'problem' in parsed ? parsed : (grammars[name]?.(text) ?? parsed)
+}
+
+/**
+ * The name as `schism.config.ts` has it, without its unit: the value says its unit itself. Records already have a
+ * `version` of their format.
+ */
+export type EntryName<Name extends string = ParameterName> = Name extends 'systemVersion'
+  ? 'version'
+  : Name extends `${infer Plain}Ms`
+    ? Plain
+    : Name extends `${infer Plain}S`
+      ? Plain
+      : Name
+export const entryName = <Name extends string>(name: Name): EntryName<Name> =>
+  (name === 'systemVersion' ? 'version' : name.replace(/(Ms|S)$/, '')) as EntryName<Name>
+
+/** The name of the option on the command line, without its dashes. */
+export const optionName = (name: ParameterName): string =>
+  entryName(name).replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
+
+/** The words of a command line that asks for these parameters. `--expect` is left out, because it changes no run. */
+export const formatParameters = (parameters: Partial<RunParameters>): readonly string[] =>
+  parameterNames.flatMap((name) => {
+    const value = parameters[name]
+    if (value === undefined || value === false || name === 'expect') return []
+    const option = `--${optionName(name)}`
+    if (value === true) return [option]
+    if (Array.isArray(value)) return value.length === 0 ? [] : [option, value.join(',')]
+    return [option, String(name.endsWith('Ms') ? Number(value) / 1000 : value)]
+  })

@@ -1,0 +1,78 @@
+/** A user's own system, as the command line, `schism.config.ts`, `run.json` and findings all describe it. */
+import { z } from 'zod'
+
+const texts = z.array(z.string()).readonly()
+const name = z.string().exactOptional().describe('name in results')
+const client = {
+  client: z.string().describe('NAME or NAME:ARGUMENT'),
+  askLeader: z.boolean().exactOptional().describe('whether to ask each node if it leads'),
+}
+
+export const composeSystem = z.strictObject({
+  compose: texts.describe('compose files; later ones win'),
+  envFiles: texts.exactOptional().describe('files of variables, instead of .env'),
+  services: texts.describe('globs of the tested services'),
+  ...client,
+  helpers: texts.exactOptional().describe('globs of further services to start'),
+  port: z.int().min(1).max(65_535).exactOptional().describe('port for clients'),
+  name,
+})
+export type ComposeSystem = z.infer<typeof composeSystem>
+
+export const programSystem = z.strictObject({
+  program: z.string().describe('file, or command with its arguments'),
+  workload: z.string().describe("the workload that it implements, by Maelstrom's name"),
+  name,
+})
+export type ProgramSystem = z.infer<typeof programSystem>
+
+export const hostsSystem = z.strictObject({
+  hosts: texts.describe('HOST, HOST:PORT or NAME=HOST:PORT'),
+  ...client,
+  faultCommand: texts.exactOptional(),
+  healCommand: texts.exactOptional(),
+  evidenceCommand: texts.exactOptional(),
+  name,
+})
+export type HostsSystem = z.infer<typeof hostsSystem>
+
+/** A text is the path of a file that exports a system. */
+export const userSystem = z.union([z.string(), composeSystem, programSystem, hostsSystem])
+export type UserSystem = z.infer<typeof userSystem>
+
+/** The option for each field, in the order of a command. The workload is a parameter of the run. */
+export const systemOptionNames = {
+  program: 'program',
+  hosts: 'hosts',
+  compose: 'compose',
+  envFiles: 'env-file',
+  services: 'service',
+  client: 'client',
+  helpers: 'helper',
+  port: 'port',
+  name: 'name',
+  askLeader: 'ask-leader',
+  faultCommand: 'fault-command',
+  healCommand: 'heal-command',
+  evidenceCommand: 'evidence-command',
+} as const
+
+/** The words that name a system on the command line. */
+export const formatSystem = (system: UserSystem): readonly string[] =>
+  typeof system === 'string'
+    ? [system]
+    : Object.entries(systemOptionNames).flatMap(([field, option]) =>
+        [(system as Readonly<Record<string, unknown>>)[field] || []]
+          .flat()
+          .flatMap((value) => (value === true ? [`--${option}`] : [`--${option}`, String(value)])),
+      )
+
+/** The same system with other paths. A program's command is changed word by word. */
+export const mapPaths = (system: UserSystem, move: (path: string) => string): UserSystem => {
+  if (typeof system === 'string') return move(system)
+  if ('program' in system)
+    return { ...system, program: system.program.split(' ').map(move).join(' ') }
+  if ('hosts' in system) return system
+  const { compose, envFiles = [] } = system
+  return { ...system, compose: compose.map(move), envFiles: envFiles.map(move) }
+}

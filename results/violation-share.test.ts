@@ -1,0 +1,23 @@
+import { describe, expect, test } from 'vitest'
+import { describeShare, wilsonInterval, withInterval } from './violation-share.ts'
+
+describe("Wilson's interval", () => {
+  // Brown, Cai and DasGupta, "Interval Estimation for a Binomial Proportion" (2001), by hand.
+  test.each([
+    [5, 10, 0.2366, 0.7634],
+    [1, 10, 0.0179, 0.4042],
+    [0, 10, 0, 0.2775],
+    [10, 10, 0.7225, 1],
+    [0, 0, 0, 1],
+  ])('%d of %d', (successes, runs, low, high) => {
+    const [from, to] = wilsonInterval(successes, runs)
+    expect(from).toBeCloseTo(low, 3)
+    expect(to).toBeCloseTo(high, 3)
+  })
+})
+
+test('a share is described with its interval', () => {
+  expect(describeShare(withInterval({ violations: 1, runs: 2 }))).toBe(
+    'a violation in 1 of 2 runs (95 % confidence interval: 9 % to 91 %)',
+  )
+})

@@ -1,0 +1,45 @@
+/** The share of runs with a violation, with a confidence interval. */
+import { z } from 'zod'
+import type { Share } from './sequential-test.ts'
+
+export const violationShare = z.object({
+  violations: z.int().nonnegative(),
+  runs: z.int().nonnegative().describe('number of runs with a verdict'),
+  interval: z
+    .tuple([z.number(), z.number()])
+    .describe('95 % confidence interval of the share of violations'),
+})
+export type ViolationShare = z.infer<typeof violationShare>
+
+export const withInterval = ({ violations, runs }: Share): ViolationShare => ({
+  violations,
+  runs,
+  interval: wilsonInterval(violations, runs),
+})
+
+export const describeShare = (
+  { violations, runs, interval: [low, high] }: ViolationShare,
+  what = 'a violation',
+): string =>
+  `${what} in ${violations} of ${runs} runs (95 % confidence interval: ${percent(low)} to ${percent(high)})`
+
+const percent = (share: number): string => `${Math.round(100 * share)} %`
+
+/** The 0.975 quantile of the normal distribution. */
+const Z = 1.959964
+
+/**
+ * Wilson's score interval (1927). Unlike the normal approximation it also works for few runs, and for a share of 0 or
+ * 1.
+ */
+export const wilsonInterval = (successes: number, runs: number): [low: number, high: number] => {
+  if (runs === 0) return [0, 1]
+  const share = successes / runs
+  const z2 = (Z * Z) / runs
+  const middle = (share + z2 / 2) / (1 + z2)
+  const half = (Z / (1 + z2)) * Math.sqrt((share * (1 - share)) / runs + z2 / (4 * runs))
+  return [
+    successes === 0 ? 0 : Math.max(0, middle - half),
+    successes === runs ? 1 : Math.min(1, middle + half),
+  ]
+}

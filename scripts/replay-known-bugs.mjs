@@ -1,0 +1,64 @@
+/**
+ * Replays known bugs of real systems: each on the version that has it and, with the same seeds, on the one that does
+ * not. Fails unless every bug shows on the first and its control is valid. Needs Docker.
+ *
+ *   node scripts/replay-known-bugs.mjs [--runs 1] [--save] [NAME …]
+ *
+ * `--save` writes the results into corpus/known-bugs/, from which `npx tsx scripts/docs.ts` makes docs/known-bugs.md.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { schism } from './schism.mjs'
+import { root } from './setup.mjs'
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { runs: { type: 'string', default: '1' }, save: { type: 'boolean', default: false } },
+})
+
+const folder = join(root, 'corpus', 'known-bugs')
+const all = readdirSync(folder).map((file) => file.replace(/\.json$/, ''))
+
+/** When the last operation of a proof was invoked, s. */
+const findEnd = (run, ops) => {
+  const lines = readFileSync(join(run, 'history.jsonl'), 'utf8').trimEnd().split('\n')
+  const { time } = JSON.parse(lines.at(ops.length === 0 ? -1 : Math.max(...ops)))
+  return Math.round(time / 1e8) / 10
+}
+
+const replay = async (name, anomaly, ...more) => {
+  const { results } = await schism('replay', name, '--seeds', `1..${values.runs}`, ...more)
+  const showing = results.flatMap(({ input, anomalies }) => {
+    const shown = anomalies.find(({ type }) => type === anomaly)
+    return shown ? [{ foundS: findEnd(input, shown.ops), summary: shown.summary }] : []
+  })
+  const other = results.find(
+    ({ outcome, anomalies }) =>
+      outcome !== 'valid' && anomalies.every(({ type }) => type !== anomaly),
+  )
+  return {
+    runs: results.length,
+    violations: showing.length,
+    ...showing.toSorted((a, b) => a.foundS - b.foundS)[Math.floor(showing.length / 2)],
+    ...(other && { problem: other.anomalies[0]?.summary ?? other.reasons[0].message }),
+  }
+}
+
+const describe = ({ violations, runs, problem }) =>
+  `${violations} of ${runs} runs show it${problem ? ` (${problem})` : ''}`
+
+for (const name of positionals.length > 0 ? positionals : all) {
+  const file = join(folder, `${name}.json`)
+  const { schedule, ...bug } = JSON.parse(readFileSync(file, 'utf8'))
+  const affected = await replay(name, bug.anomaly)
+  const control = await replay(name, bug.anomaly, '--control')
+  const isShown = affected.violations > 0 && control.violations === 0 && !control.problem
+  console.log(
+    `${isShown ? 'shown' : 'WRONG'}  ${name}: ${describe(affected)}; control: ${describe(control)}`,
+  )
+  if (!isShown) process.exitCode = 1
+  if (!isShown || !values.save) continue
+  const recorded = { on: new Date().toISOString().slice(0, 10), affected, control }
+  writeFileSync(file, `${JSON.stringify({ ...bug, recorded, schedule }, null, 2)}\n`)
+}
