@@ -1,0 +1,181 @@
+/**
+ * The exit codes of docs/running.md: every command that executes runs, on this machine and through a queue, with every
+ * way in which a run can go. The tested system is a user's file in the simulation. With SCHISM_PROGRAMS=true, as in
+ * `npm run nightly`, it is a real program, which takes a quarter of an hour.
+ */
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { execa } from 'execa'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { commandIn } from '../testing/command.ts'
+import { startQueue, startSchism } from '../testing/queue.ts'
+
+/** How a run goes. harness/testing/lin-kv-node.mjs describes the modes. */
+interface Way {
+  readonly mode: string
+  readonly parameters?: Readonly<Record<string, string>>
+  readonly store?: string
+  readonly isInterrupted?: true
+  /** The exit code of all commands but `bisect`. */
+  readonly code: number
+  /** The exit code of `bisect` if the newest commit goes this way. Only the finding's own anomaly makes a commit bad. */
+  readonly bisect: number
+}
+
+const ways: Readonly<Record<string, Way>> = {
+  valid: { mode: 'correct', code: 0, bisect: 2 },
+  violation: { mode: 'lose-writes', code: 1, bisect: 0 },
+  'all unknown': { mode: 'refuse', code: 2, bisect: 2 },
+  'dead system': { mode: 'die', code: 1, bisect: 2 },
+  crash: { mode: 'crash', code: 1, bisect: 2 },
+  garbage: { mode: 'garbage', code: 1, bisect: 2 },
+  'fault without effect': {
+    mode: 'correct',
+    parameters: { plan: 'idle.json' },
+    code: 2,
+    bisect: 2,
+  },
+  'infrastructure failure': { mode: 'never-start', code: 253, bisect: 253 },
+  'unusable store': { mode: 'correct', store: 'a-file', code: 254, bisect: 254 },
+  'Ctrl-C': {
+    mode: 'correct',
+    parameters: { 'time-limit': '1h' },
+    isInterrupted: true,
+    code: 130,
+    bisect: 130,
+  },
+}
+
+const simulated = {
+  file: 'simulated-store.mjs',
+  words: (mode: string) => ['./store.mjs', '--cluster', 'sim', '--option', `mode=${mode}`],
+  entry: (mode: string) => ({ system: './store.mjs', cluster: 'sim', options: { mode } }),
+}
+
+const program = {
+  file: 'lin-kv-node.mjs',
+  words: (mode: string) => ['--program', `node store.mjs ${mode}`, '--workload', 'lin-kv'],
+  entry: (mode: string) => ({ system: { program: `node store.mjs ${mode}`, workload: 'lin-kv' } }),
+}
+
+const system = process.env.SCHISM_PROGRAMS === 'true' ? program : simulated
+const cwd = mkdtempSync(join(tmpdir(), 'schism-exit-codes-'))
+let queue: Awaited<ReturnType<typeof startQueue>>
+let count = 0
+
+const listParameters = ({ parameters }: Way) =>
+  Object.entries({
+    nodes: '1',
+    concurrency: '2',
+    rate: '100',
+    'time-limit': '1',
+    'operation-timeout': '1',
+    'recovery-timeout': '5',
+    ...parameters,
+  })
+
+const describeRun = (way: Way): readonly string[] => [
+  ...system.words(way.mode),
+  ...listParameters(way).flatMap(([name, value]) => [`--${name}`, value]),
+  '--seed=1',
+]
+
+const writeConfig = (way: Way): string => {
+  const parameters = listParameters(way).map(([name, value]) => [
+    name.replace(/-(.)/, (_, letter) => letter.toUpperCase()),
+    value,
+  ])
+  const entry = { ...system.entry(way.mode), ...Object.fromEntries(parameters) }
+  writeFileSync(join(cwd, 'config.json'), JSON.stringify({ retries: 1, again: 1, runs: [entry] }))
+  return 'config.json'
+}
+
+/** Ctrl-C needs a process of its own. */
+const execute = async ({ isInterrupted }: Way, args: readonly string[]) => {
+  if (!isInterrupted) return commandIn({ cwd })(...args)
+  const { child, awaitText } = startSchism(args, { cwd })
+  await awaitText(/\S/)
+  await delay(500)
+  child.kill('SIGINT')
+  return child
+}
+
+const recorded = new Map<Way, string>()
+
+/** @returns the folder of a run that went this way */
+const record = async (way: Way): Promise<string> => {
+  if (!recorded.has(way)) {
+    const store = `recorded-${count++}`
+    await execute(way, ['test', ...describeRun(way), '--store', store])
+    recorded.set(way, join(store, 'latest'))
+  }
+  return recorded.get(way)!
+}
+
+/** Its mode is that of the commit. */
+const finding: Way = { ...ways.violation!, mode: '@mode' }
+
+/** A search shows progress only when runs end, so one that is to be interrupted gets many short ones. */
+const describeSearch = (way: Way): readonly string[] =>
+  way.isInterrupted
+    ? describeRun({ ...way, parameters: {} })
+    : [...describeRun(way), '--runs=2', '--shrink=1s']
+
+const commands: Readonly<Record<string, (way: Way) => Promise<readonly string[]>>> = {
+  test: async (way) => ['test', ...describeRun(way)],
+  hunt: async (way) => ['hunt', ...describeSearch(way)],
+  campaign: async (way) => ['campaign', ...describeSearch(way)],
+  ci: async (way) => ['ci', writeConfig(way)],
+  replay: async (way) => ['replay', await record(way)],
+  bisect: async ({ mode, isInterrupted }) => {
+    const runs = `--runs=${isInterrupted ? 10_000 : 3}`
+    return ['bisect', await record(finding), `--commits=old..${mode}`, runs]
+  },
+}
+
+const git = (...args: readonly string[]) =>
+  execa('git', ['-c', 'user.name=test', '-c', 'user.email=test@localhost', ...args], { cwd })
+
+const commitMode = async (mode: string, tag = mode): Promise<void> => {
+  writeFileSync(join(cwd, 'mode'), mode)
+  await git('add', 'mode', 'store.mjs')
+  await git('commit', '--allow-empty', '-m', tag)
+  await git('tag', tag)
+}
+
+beforeAll(async () => {
+  cpSync(join(import.meta.dirname, '../testing', system.file), join(cwd, 'store.mjs'))
+  writeFileSync(join(cwd, 'a-file'), '')
+  const neverFires = { when: { after: { ok: 1_000_000 } }, for: 0.1, fault: 'pause' }
+  const episodes = [{ ...neverFires, plan: { targets: 'all' } }]
+  writeFileSync(join(cwd, 'idle.json'), JSON.stringify({ episodes }))
+  await git('init')
+  await commitMode('correct', 'old')
+  for (const mode of new Set(Object.values(ways).map((way) => way.mode))) {
+    await git('checkout', '--detach', 'old')
+    await commitMode(mode)
+  }
+  await git('checkout', 'lose-writes')
+  queue = await startQueue()
+  await queue.startWorker('w1', { cwd }, '--jobs', '1')
+}, 180_000)
+
+afterAll(async () => {
+  await queue.stop()
+  rmSync(cwd, { recursive: true })
+}, 180_000)
+
+describe.each(['locally', 'through a queue'])('%s', (where) => {
+  describe.each(Object.entries(commands))('%s', (name, makeArguments) => {
+    test.each(Object.entries(ways))('%s', async (_, way) => {
+      const { exitCode, stdout, stderr } = await execute(way, [
+        ...(await makeArguments(way)),
+        ...[name === 'ci' ? '--output' : '--store', way.store ?? `store-${count++}`],
+        ...(where === 'locally' ? ['--jobs', '1'] : ['--queue', queue.address]),
+      ])
+      expect(exitCode, `${stdout}\n${stderr}`).toBe(name === 'bisect' ? way.bisect : way.code)
+    })
+  })
+})

@@ -1,0 +1,82 @@
+/** The commands form one model: an option means the same in each of them, and each of them accepts every kind of run. */
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { commandIn } from '../testing/command.ts'
+import { listOptions } from './command.ts'
+import { commands } from './commands.ts'
+
+/** Options whose description differs between commands, with the meaning that they share. */
+const described = {
+  workload: 'the workload: to run, to load from a file, to list the runs of, or to serve',
+  faults: 'the faults: to inject, or to list the runs of',
+  seed: 'the seed: to use, or to list the runs of',
+  cluster: 'where runs take place; ci adds auto, and a worker takes several',
+  option: 'name=value for a plug-in',
+  runs: 'the number of runs',
+  budget: 'the time limit of the command',
+  queue: 'the address of the queue',
+  port: 'the TCP port of the server that the command deals with',
+  name: 'the name in results and messages',
+  all: 'do not stop where the command would by default',
+}
+
+test('an option has one description in all commands, or is listed with its meaning', async () => {
+  const summaries = new Map<string, Set<string>>()
+  for (const load of Object.values(commands))
+    for (const [name, { type, summary }] of Object.entries(listOptions(await load())))
+      summaries.set(name, new Set(summaries.get(name)).add(`${type}: ${summary}`))
+  const differing = [...summaries].flatMap(([name, { size }]) => (size > 1 ? [name] : []))
+  expect(differing.toSorted()).toEqual(Object.keys(described).toSorted())
+})
+
+describe('RUN', () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'schism-model-'))
+  const schism = commandIn({ cwd })
+  const names = { id: '', folder: '', file: '', latest: 'latest', finding: 'finding' }
+  afterAll(() => rmSync(cwd, { recursive: true }))
+
+  beforeAll(async () => {
+    const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3')
+    cpSync(finding, join(cwd, 'finding'), { recursive: true })
+    const { folder } = JSON.parse((await schism('replay', 'finding', '--json')).stdout)
+    Object.assign(names, { id: basename(folder), folder, file: join(folder, 'run.json') })
+  }, 120_000)
+
+  test.each(Object.keys(names) as (keyof typeof names)[])('may be given as %s', async (kind) => {
+    const run = names[kind]
+    const expected = [
+      [['show', run], 1],
+      [['check', run], 1],
+      [['diff', run, 'finding'], 0],
+      [['convert', run, '--to', 'edn'], 0],
+      [['replay', run], 1],
+    ] as const
+    for (const [args, code] of expected) {
+      const { exitCode, stderr } = await schism(...args)
+      expect(exitCode, `${args.join(' ')}: ${stderr}`).toBe(code)
+    }
+  })
+
+  test('of a simulation is minimized, and the finding replays', async () => {
+    const run = 'test raft --cluster sim --bug RA4 -w register --time-limit 3 --seed 1 --runs 4'
+    const { folder } = JSON.parse((await schism(...run.split(' '), '--json')).stdout)
+    const shrunk = await schism('shrink', folder, '--shrink', '5s', '--keep', 'kept', '--json')
+    const { hunt, finding } = JSON.parse(shrunk.stdout)
+    expect(hunt.after.operations).toBeLessThan(hunt.before.operations)
+    const replayed = await schism('replay', finding)
+    expect([shrunk.exitCode, replayed.exitCode]).toEqual([1, 1])
+    expect(replayed.stdout).toMatch(/1 of 1 replays gave the recorded history/)
+  })
+
+  test('of a program is minimized, and the finding names the program', async () => {
+    cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), join(cwd, 'node.mjs'))
+    const program = ['--program', 'node node.mjs lose-writes', '-w', 'lin-kv', '--nodes', '1']
+    await schism('test', ...program, '--rate', '100', '--time-limit', '2')
+    const shrunk = await schism('shrink', 'latest', '--shrink', '5s', '--keep', 'kept', '--json')
+    const { finding } = JSON.parse(shrunk.stdout)
+    expect(readFileSync(join(finding, 'plan.json'), 'utf8')).toContain('node.mjs lose-writes')
+    expect([shrunk.exitCode, (await schism('replay', finding)).exitCode]).toEqual([1, 1])
+  })
+})
