@@ -19,7 +19,7 @@ const slow = [
   'harness/queue/queue.test.ts',
   'harness/user-systems/programs.test.ts',
   'harness/judge/hard-history.test.ts',
-  'checkers/transactions/memory.test.ts',
+  'checkers/transactions/isolation/memory.test.ts',
 ]
 
 const unit = {

@@ -5,8 +5,8 @@
  * same run, is the least that any checker must do: to read the type, process and value of each event once.
  */
 
-import { unlimited } from '../checkers/checker.ts'
-import { type History, HistoryBuilder, INVOKE } from '../checkers/history/history.ts'
+import { unlimited } from '../checkers/core/checker.ts'
+import { type History, HistoryBuilder, INVOKE } from '../checkers/core/history/history.ts'
 import { loadCatalog } from '../harness/catalog.ts'
 import { type Load, queue, type Random, registers, type Service, simulate } from './histories.ts'
 import { median, repeated, table } from './measure.ts'

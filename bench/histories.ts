@@ -1,5 +1,5 @@
 /** Histories of clients at work on a service that answers correctly: what checkers are timed on. */
-import type { Call, EventInput } from '../checkers/history/history.ts'
+import type { Call, EventInput } from '../checkers/core/history/history.ts'
 
 /** Whole numbers below a limit; a seed gives the same ones every time. */
 export type Random = (below: number) => number

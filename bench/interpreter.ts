@@ -7,7 +7,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Call } from '../checkers/history/history.ts'
+import type { Call } from '../checkers/core/history/history.ts'
 import { monotonicMs, realClock, seconds } from '../harness/clock.ts'
 import { limit, mix, repeat, stream, timeLimit } from '../harness/generators/index.ts'
 import type { Client } from '../harness/plugin/client.ts'

@@ -5,7 +5,7 @@
  * from copies that lag behind, or is serializable and in order for every client, but whoever only reads may see an earlier
  * moment: then nearly all transactions are one component (as in Elle's `huge-scc.edn`).
  */
-import type { EventInput } from '../checkers/history/history.ts'
+import type { EventInput } from '../checkers/core/history/history.ts'
 import { randomOf } from './histories.ts'
 
 export type Database = 'serializable' | 'snapshot' | 'none' | 'lagging' | 'stale'

@@ -7,12 +7,12 @@
  * `cpu s` is the least processor time of at most three rounds in a warm process, without loading; `MB` is the memory of the
  * whole process, the loaded history included, at its highest look at the limits.
  */
-import { type Limits, unlimited } from '../checkers/checker.ts'
-import { type History, HistoryBuilder } from '../checkers/history/history.ts'
+import { type Limits, unlimited } from '../checkers/core/checker.ts'
+import { type History, HistoryBuilder } from '../checkers/core/history/history.ts'
 import { Meter } from '../checkers/shared/limits.ts'
-import { transactionsOf } from '../checkers/transactions/columns.ts'
-import type { Level } from '../checkers/transactions/weak/dependencies.ts'
-import { search } from '../checkers/transactions/weak/search.ts'
+import { transactionsOf } from '../checkers/transactions/isolation/columns.ts'
+import type { Level } from '../checkers/transactions/isolation/weak/dependencies.ts'
+import { search } from '../checkers/transactions/isolation/weak/search.ts'
 import { randomOf } from './histories.ts'
 import { table, timed } from './measure.ts'
 

@@ -7,8 +7,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, extname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { distance } from 'fastest-levenshtein'
-import type { CheckerPlugin } from '../checkers/checker.ts'
-import type { Model } from '../checkers/model.ts'
+import type { CheckerPlugin } from '../checkers/core/checker.ts'
+import type { Model } from '../checkers/core/model.ts'
 import { UsageError } from './errors.ts'
 import type { Fault } from './plugin/fault.ts'
 import type { Protocol } from './plugin/protocol.ts'
@@ -44,7 +44,9 @@ const folders: Readonly<Record<keyof Catalog, readonly string[]>> = {
   programWorkloads: [join('workloads', 'maelstrom')],
   faults: ['nemesis'],
   templates: [join('nemesis', 'templates')],
-  checkers: ['checkers'],
+  checkers: ['run', 'strong-consistency', 'weak-consistency', 'transactions', 'data-types'].map(
+    (group) => join('checkers', group),
+  ),
   models: [join('checkers', 'models')],
 }
 
@@ -104,8 +106,12 @@ export const namesOf = (kind: keyof Catalog): readonly string[] =>
 const load = async <T>(path: string): Promise<T | undefined> =>
   ((await import(pathToFileURL(path).href)) as { default?: T }).default
 
-const filesOf = (kind: keyof Catalog, from: string): ReturnType<typeof scan> =>
-  folders[kind].flatMap((folder) => scan(join(from, folder)))
+const filesOf = (kind: keyof Catalog, from: string): ReturnType<typeof scan> => {
+  const files = folders[kind].flatMap((folder) => scan(join(from, folder)))
+  if (kind !== 'checkers') return files
+  // The folders of checkers only order their imports. Users see one list, sorted like the files of one folder.
+  return files.toSorted((a, b) => (a.name + extension < b.name + extension ? -1 : 1))
+}
 
 /** Files in a folder that may be plug-ins; those with a default export are. */
 const scan = (folder: string): readonly { readonly name: string; readonly path: string }[] => {

@@ -2,8 +2,8 @@
  * The package's public API: everything that a system, workload or fault imports from 'schism'. The interfaces are in
  * `plugin/`, one file per kind of plug-in. Nothing inside `harness/` imports this file.
  */
-export type { Checker } from '../checkers/checker.ts'
-export type { Call, Key } from '../checkers/history/history.ts'
+export type { Checker } from '../checkers/core/checker.ts'
+export type { Call, Key } from '../checkers/core/history/history.ts'
 export type { Evidence, Json } from '../checkers/shared/fault-events.ts'
 export {
   atLeast,

@@ -7,7 +7,7 @@ import {
   type OptionDeclaration,
   type OptionDeclarations,
   parseOption,
-} from '../checkers/options.ts'
+} from '../checkers/core/options.ts'
 import { suggestion } from './catalog.ts'
 import { UsageError } from './errors.ts'
 import type { Options, OptionTexts, OptionValues } from './plugin/options.ts'

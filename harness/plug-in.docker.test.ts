@@ -63,8 +63,8 @@ const toys: Readonly<Record<string, string>> = {
       },
       claims: () => ({ set: { model: 'linearizable', says: 'one thread' } }),
     } satisfies System`,
-  'checkers/toy-rising.ts': `
-    import type { Checker, CheckerPlugin } from './checker.ts'
+  'checkers/data-types/toy-rising.ts': `
+    import type { Checker, CheckerPlugin } from '../core/checker.ts'
 
     /** No number is handed out twice. */
     export const rising: Checker = (history) => {
@@ -77,7 +77,7 @@ const toys: Readonly<Record<string, string>> = {
     }
     export default { summary: 'a toy checker', check: rising } satisfies CheckerPlugin`,
   'workloads/toy-count.ts': `
-    import { rising } from '../checkers/toy-rising.ts'
+    import { rising } from '../checkers/data-types/toy-rising.ts'
     import { defineWorkload, type SetCall } from '../harness/index.ts'
     import { iterate } from '../harness/generators/index.ts'
 

@@ -2,7 +2,7 @@
  * Assigns an index and a time to every event and writes it to the run's history on disk within a few milliseconds. So
  * if the process is killed, the file still holds a complete prefix of the history, which can be checked.
  */
-import type { Call, EventInput, HistoryEvent } from '../checkers/history/history.ts'
+import type { Call, EventInput, HistoryEvent } from '../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../checkers/shared/fault-events.ts'
 import type { Clock } from './clock.ts'
 

@@ -5,8 +5,9 @@
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
-import { dirname, join, normalize, relative } from 'node:path'
+import { basename, dirname, join, normalize, relative } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { findPlugInFile, namesOf } from './catalog.ts'
 
 const root = join(import.meta.dirname, '..')
 const folders = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
@@ -190,6 +191,68 @@ describe('the folders inside harness/', () => {
         /^(export )?(const \w+ = (async )?\(|(async )?function|(abstract )?class)/m.test(text),
       )
     expect(wrong.map(({ path }) => path)).toEqual([])
+  })
+})
+
+/** Folders from the ground up: each may import from those before it. */
+const checkerFloors = [
+  'core',
+  'shared',
+  'models',
+  'run',
+  'strong-consistency',
+  'weak-consistency',
+  'transactions',
+  'data-types',
+]
+
+describe('the folders inside checkers/', () => {
+  const all = sources.filter(({ folder }) => folder === 'checkers')
+  const own = product.filter(({ folder }) => folder === 'checkers')
+  const floorOf = (path: string): string => path.split('/')[1]!
+
+  test('hold every file, and are all in the order from the ground up', () => {
+    const floors = new Set(all.map(({ path }) => floorOf(path)))
+    expect([...floors].toSorted()).toEqual([...checkerFloors, 'testing'].toSorted())
+  })
+
+  test('import from lower ones only', () => {
+    const wrong = own.flatMap(({ path, imports }) => {
+      const allowed = checkerFloors.slice(0, checkerFloors.indexOf(floorOf(path)) + 1)
+      return imports
+        .filter(({ from }) => !allowed.includes(floorOf(from)))
+        .map(({ from }) => `${path} imports ${from}`)
+    })
+    expect(wrong).toEqual([])
+  })
+
+  test('contain no two folders that import each other', () => {
+    const edges = new Map<string, string>()
+    for (const { path, imports } of own)
+      for (const { from } of imports) {
+        const [source, target] = [dirname(path).split('/'), dirname(from).split('/')]
+        const fork = source.findIndex((name, at) => name !== target[at])
+        // A folder and a folder inside it may import each other.
+        if (fork === -1 || fork === target.length) continue
+        const [one, other] = [source, target].map((names) => names.slice(0, fork + 1).join('/'))
+        edges.set(`${one} ${other}`, `${path} imports ${from}`)
+      }
+    const mutual = [...edges].filter(([edge]) => edges.has(edge.split(' ').toReversed().join(' ')))
+    expect(mutual.map(([, example]) => example)).toEqual([])
+  })
+
+  test('contain no file beside a folder of the same name', () => {
+    const folders = new Set(own.map(({ path }) => dirname(path)))
+    const twins = own.filter(({ path }) => folders.has(path.replace(/\.ts$/, '')))
+    expect(twins.map(({ path }) => path)).toEqual([])
+  })
+
+  test('contain no checker that the catalog misses or finds twice', () => {
+    const names = own
+      .filter(({ text }) => /^\} satisfies CheckerPlugin/m.test(text))
+      .map(({ path }) => basename(path.replace(/(\/index)?\.ts$/, '')))
+    expect(names.filter((name) => findPlugInFile('checkers', name) === undefined)).toEqual([])
+    expect(names.toSorted()).toEqual([...new Set(namesOf('checkers'))].toSorted())
   })
 })
 

@@ -3,7 +3,7 @@
  * conclusions, and `exitCodeOf` is the only function that turns them into a number. Programs read the codes of
  * reasons; the messages are for people.
  */
-import { unknownCodes } from '../checkers/checker.ts'
+import { unknownCodes } from '../checkers/core/checker.ts'
 
 /** Worst first. A violation is evidence, so nothing that happens afterwards can hide it. */
 export const outcomes = ['violation', 'interrupted', 'error', 'unknown', 'valid'] as const

@@ -11,7 +11,7 @@ import {
   type OptionDeclaration,
   type OptionValue,
   parseOption,
-} from '../checkers/options.ts'
+} from '../checkers/core/options.ts'
 
 /** Where a run takes place. `programs` and `hosts` follow from the system; the user chooses among the others. */
 export const clusterNames = ['docker', 'sim', 'vm', 'programs', 'hosts'] as const

@@ -4,7 +4,7 @@
  * `executed.json` (what became of the fault schedule), `report.html`, and `logs/<node>.log`. The verdict can be made again from the first two alone.
  */
 import { z } from 'zod'
-import type { Witness } from '../checkers/linearizable/witness.ts'
+import type { Witness } from '../checkers/strong-consistency/linearizable/witness.ts'
 import type { verdictRecord } from './archive/verdict.ts'
 import { machinePlan } from './machine.ts'
 import { clusterNames, parameterValues } from './run-parameters.ts'

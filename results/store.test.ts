@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { HistoryEvent } from '../checkers/history/history.ts'
+import type { HistoryEvent } from '../checkers/core/history/history.ts'
 import { readRun } from './read-run.ts'
 import { sampleRun } from './report/sample.test-helper.ts'
 import {

@@ -23,7 +23,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { HistoryEvent } from '../checkers/history/history.ts'
+import type { HistoryEvent } from '../checkers/core/history/history.ts'
 import type { RunRecord, VerdictRecord } from './run.ts'
 
 /** The store cannot be used as asked. `message` is one line that names the file and, if any, the field. */

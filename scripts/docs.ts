@@ -4,15 +4,15 @@
  */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import {
   describeDefault,
   describeExpected,
   type OptionDeclaration,
   type OptionDeclarations,
-} from '../checkers/options.ts'
-import { type Catalog, loadCatalog } from '../harness/catalog.ts'
+} from '../checkers/core/options.ts'
+import { type Catalog, findPlugInFile, loadCatalog } from '../harness/catalog.ts'
 import { listWorkloadsWithClient } from '../harness/run/choose-workload.ts'
 import { entryName, optionName, parameterNames, runParameters } from '../results/run-parameters.ts'
 import { commandsText, jsonSchema, jsonText } from './json-docs.ts'
@@ -172,7 +172,22 @@ const typesOfNames = ({ workloads }: Catalog): string =>
     '',
   ].join('\n')
 
+/** `package.json` exports each checker by its name, so that users need not know its folder. */
+const exportCheckers = ({ checkers }: Catalog): string => {
+  const manifest = JSON.parse(readPage('../package.json'))
+  const others = Object.entries(manifest.exports).filter(
+    ([name]) => !/^\.\/checkers\/\w/.test(name),
+  )
+  const named = [...checkers.keys()].map((name) => {
+    const file = relative(join(folder, '..'), findPlugInFile('checkers', name)!)
+    return [`./checkers/${name}`, `./dist/${file.replace(/\.ts$/, '.js')}`]
+  })
+  const exports = Object.fromEntries([...others, ...named])
+  return `${JSON.stringify({ ...manifest, exports }, null, 2)}\n`
+}
+
 const wholePages: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
+  '../package.json': exportCheckers,
   '../harness/plugin/names.ts': typesOfNames,
   'commands.md': commandsText,
   'json.md': jsonText,

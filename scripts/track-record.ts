@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { describeDefault, describeExpected } from '../checkers/options.ts'
+import { describeDefault, describeExpected } from '../checkers/core/options.ts'
 import type { Catalog } from '../harness/catalog.ts'
 import { defaultsOf } from '../harness/define.ts'
 import type { Claim, System } from '../harness/plugin/system.ts'

@@ -3,8 +3,8 @@
  * total (Jepsen's `bank`). Transfers are what applications do, and read skew or a lost update shows as a sum that is wrong.
  */
 
-import { bankWith } from '../checkers/bank.ts'
-import { stats } from '../checkers/stats.ts'
+import { bankWith } from '../checkers/data-types/bank/index.ts'
+import { stats } from '../checkers/run/stats.ts'
 import {
   iterateRandomly,
   phases,

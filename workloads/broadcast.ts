@@ -5,8 +5,12 @@
  * others must show the second time. Maelstrom's workload of the same name judges sets; here it is sequences.
  */
 
-import { type BroadcastPromise, broadcastWith, promises } from '../checkers/broadcast.ts'
-import { stats } from '../checkers/stats.ts'
+import {
+  type BroadcastPromise,
+  broadcastWith,
+  promises,
+} from '../checkers/data-types/broadcast/index.ts'
+import { stats } from '../checkers/run/stats.ts'
 import {
   iterateRandomly,
   later,

@@ -3,8 +3,8 @@
  * transaction. Who sees a key must see those whose writes were acknowledged before it was asked for.
  */
 
-import { causalReverse } from '../checkers/causal-reverse.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { causalReverse } from '../checkers/transactions/causal-reverse.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'

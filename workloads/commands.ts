@@ -1,5 +1,5 @@
 /** Commands in the system's own language, in a fixed order, from a plan: see docs/schedules.md. */
-import { commands } from '../checkers/commands.ts'
+import { commands } from '../checkers/data-types/commands.ts'
 import { done } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
 

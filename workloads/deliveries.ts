@@ -1,6 +1,6 @@
 /** Clients commit changes, or roll them back, and compare what is committed with what a consumer has been told. */
-import { type Deliveries, deliveryWith } from '../checkers/delivery.ts'
-import { stats } from '../checkers/stats.ts'
+import { type Deliveries, deliveryWith } from '../checkers/data-types/delivery.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { type DeliveryCall, defineWorkload } from '../harness/index.ts'
 import { drawPerKey, graceOption, readUntilSettled, threadsPerKey } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'

@@ -1,7 +1,7 @@
 /** Clients create files and rename them between two directories. Each operation changes several blocks, and must be atomic. */
-import { linearizable } from '../checkers/linearizable.ts'
 import directory from '../checkers/models/directory.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { readKeys } from '../harness/generators/index.ts'
 import { type DirectoryCall, defineWorkload } from '../harness/index.ts'
 import { drawPerKey, threadsPerKey } from './shared/keys.ts'

@@ -3,8 +3,8 @@
  * Galera): does a read show what a failed transaction wrote, or some rows from one transaction and some from another?
  */
 
-import { dirtyReads } from '../checkers/dirty-read.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { dirtyReads } from '../checkers/transactions/dirty-read.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'

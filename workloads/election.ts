@@ -4,8 +4,8 @@
  * mistake. For systems that say who leads: ballots, views and epochs are terms as well.
  */
 
-import { electionSafety } from '../checkers/election-safety.ts'
-import { stats } from '../checkers/stats.ts'
+import { electionSafety } from '../checkers/data-types/election-safety.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { repeat } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'

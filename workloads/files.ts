@@ -2,8 +2,8 @@
  * Files that several clients mutate at once: some by record appends, the others by writes to overlapping regions. Appends may
  * leave duplicates unless the system promises `exactly-once`, and reads may lag unless it promises `linearizable`.
  */
-import { fileContentsWith } from '../checkers/file-contents.ts'
-import { stats } from '../checkers/stats.ts'
+import { fileContentsWith } from '../checkers/data-types/file-contents.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { later, milliseconds, readKeys } from '../harness/generators/index.ts'
 import { defineWorkload, type FileCall } from '../harness/index.ts'
 import { drawPerKey, listReads, threadsPerKey } from './shared/keys.ts'

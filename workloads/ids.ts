@@ -1,6 +1,6 @@
 /** Clients ask for new ids, as an auto-incremented primary key gives them. No id may be given twice. */
-import { stats } from '../checkers/stats.ts'
-import { uniqueIds } from '../checkers/unique-ids.ts'
+import { uniqueIds } from '../checkers/data-types/unique-ids.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { repeat } from '../harness/generators/index.ts'
 import { defineWorkload, type IdCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'

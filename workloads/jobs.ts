@@ -1,6 +1,6 @@
 /** Each client submits a job that counts words, asks for its state a few times, and submits the next one. */
-import { type JobStatus, jobOutputWith } from '../checkers/job-output.ts'
-import { stats } from '../checkers/stats.ts'
+import { type JobStatus, jobOutputWith } from '../checkers/data-types/job-output.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { defineWorkload, type JobCall } from '../harness/index.ts'
 import { drawPerKey, graceOption, readUntilSettled } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'

@@ -4,8 +4,8 @@
  * Every element is appended to its list once.
  */
 
-import { listAppend } from '../checkers/list-append.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { listAppend } from '../checkers/transactions/list-append.ts'
 import {
   stream,
   transactionHabits,

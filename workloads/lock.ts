@@ -6,8 +6,8 @@
  * those that look at the time before every step.
  */
 
-import { lockSafetyWith } from '../checkers/lock-safety.ts'
-import { stats } from '../checkers/stats.ts'
+import { lockSafetyWith } from '../checkers/data-types/lock-safety/index.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { eachThread, milliseconds } from '../harness/generators/index.ts'
 import {
   type Checker,

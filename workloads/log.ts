@@ -4,8 +4,8 @@
  * partition, and all threads read all partitions from the beginning to that message.
  */
 
-import { log } from '../checkers/log.ts'
-import { stats } from '../checkers/stats.ts'
+import { log } from '../checkers/data-types/log/index.ts'
+import { stats } from '../checkers/run/stats.ts'
 import {
   done,
   eachThread,

@@ -4,8 +4,8 @@
  * snapshot isolation, and are in one of parallel snapshot isolation.
  */
 
-import { longFork } from '../checkers/long-fork.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { longFork } from '../checkers/transactions/long-fork.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'

@@ -3,8 +3,8 @@
  * does a process never see a list shorter than before, and is there one order of all reads in which every list grows?
  */
 
-import { monotonic } from '../checkers/monotonic.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { monotonic } from '../checkers/transactions/monotonic/index.ts'
 import { iterateRandomly, stream, type TransactionCall } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'

@@ -4,9 +4,9 @@
  * registers, and some read a third. A group is judged for strict serializability: one order of all its transactions that real time allows.
  */
 
-import { linearizable } from '../checkers/linearizable.ts'
 import multiRegister from '../checkers/models/multi-register.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { iterateRandomly, limit, perKey, readKeys, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type MultiRegisterCall, type RegisterAccess } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'

@@ -4,8 +4,8 @@
  * and must find the same ones (Hermitage's predicate anomalies; Berenson et al., SIGMOD 1995, P3).
  */
 
-import { predicateAt } from '../checkers/predicate.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { predicateAt } from '../checkers/transactions/predicate.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type PredicateCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'

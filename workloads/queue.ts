@@ -5,8 +5,8 @@
  * element must have come out.
  */
 
-import { stats } from '../checkers/stats.ts'
-import { totalQueueWith } from '../checkers/total-queue.ts'
+import { totalQueueWith } from '../checkers/data-types/total-queue/index.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { done, milliseconds, type Stream, stream, timeLimit } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type QueueCall } from '../harness/index.ts'
 import { settleOption } from './shared/keys.ts'

@@ -4,9 +4,9 @@
  * (Herlihy, "Wait-Free Synchronization", 1991). Every written value is unique, so that a read names its write.
  */
 
-import type { Model } from '../checkers/model.ts'
+import type { Model } from '../checkers/core/model.ts'
 import register from '../checkers/models/register.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { iterateRandomly, limit, perKey, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type ReadWriteCall } from '../harness/index.ts'
 import { settleOption } from './shared/keys.ts'

@@ -5,10 +5,10 @@
  * fails tells what it saw and counts as a read. In the end every node is read once more, key by key.
  */
 
-import { boundedStaleness } from '../checkers/bounded-staleness.ts'
-import type { Model } from '../checkers/model.ts'
+import type { Model } from '../checkers/core/model.ts'
 import casRegister from '../checkers/models/cas-register.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { boundedStaleness } from '../checkers/weak-consistency/bounded-staleness/index.ts'
 import { limit, perKey, type Stream, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type RegisterCall } from '../harness/index.ts'
 import { settleOption } from './shared/keys.ts'

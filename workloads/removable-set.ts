@@ -4,8 +4,8 @@
  * the whole set: nothing that was removed may be back, nothing that was added gone.
  */
 
-import { eventual } from '../checkers/eventual.ts'
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { eventual } from '../checkers/weak-consistency/eventual/index.ts'
 import {
   later,
   milliseconds,

@@ -4,9 +4,9 @@
  * Any system has registers, and blind writes are what some get wrong.
  */
 
-import { rwRegister } from '../checkers/rw-register.ts'
-import { stats } from '../checkers/stats.ts'
-import { sources } from '../checkers/transactions/register/order.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { sources } from '../checkers/transactions/isolation/register/order.ts'
+import { rwRegister } from '../checkers/transactions/rw-register.ts'
 import {
   stream,
   transactionHabits,

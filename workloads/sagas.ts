@@ -1,6 +1,6 @@
 /** Each client starts a saga, of which a service may refuse a step, asks for its state a few times, and starts the next one. */
-import { hasEffect, type SagaStatus, sagaOutcomeWith } from '../checkers/saga-outcome.ts'
-import { stats } from '../checkers/stats.ts'
+import { hasEffect, type SagaStatus, sagaOutcomeWith } from '../checkers/data-types/saga-outcome.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { defineWorkload, type SagaCall } from '../harness/index.ts'
 import { drawPerKey, graceOption, readUntilSettled } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'

@@ -3,12 +3,12 @@
  * the session guarantees (Terry et al. 1994) that it includes, and always that the replicas converge.
  */
 
-import type { Model } from '../checkers/model.ts'
+import type { Model } from '../checkers/core/model.ts'
 import register from '../checkers/models/register.ts'
-import monotonicReads from '../checkers/monotonic-reads.ts'
-import readYourWrites from '../checkers/read-your-writes.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { implies } from '../checkers/shared/promises.ts'
-import { stats } from '../checkers/stats.ts'
+import monotonicReads from '../checkers/weak-consistency/monotonic-reads.ts'
+import readYourWrites from '../checkers/weak-consistency/read-your-writes.ts'
 import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type ReadWriteCall } from '../harness/index.ts'
 import { graceOption } from './shared/keys.ts'

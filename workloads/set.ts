@@ -5,7 +5,7 @@
  * is: is what was acknowledged still there, at every node?
  */
 
-import { stats } from '../checkers/stats.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type SetCall } from '../harness/index.ts'
 import { settleOption } from './shared/keys.ts'

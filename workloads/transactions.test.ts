@@ -1,6 +1,6 @@
 /** The workloads of transactions on stores in memory: one that does one transaction after the other, and ones that do not. */
 import { describe, expect, test } from 'vitest'
-import { unlimited, type Verdict } from '../checkers/checker.ts'
+import { unlimited, type Verdict } from '../checkers/core/checker.ts'
 import { typesOf } from '../checkers/testing/verdicts.ts'
 import { seconds } from '../harness/clock.ts'
 import { phases, stagger, stream, timeLimit } from '../harness/generators/index.ts'

@@ -1,6 +1,6 @@
 /** Registers that clients cache: every read sets a one-time watch, which must fire before the client can read a newer value. */
-import { stats } from '../checkers/stats.ts'
-import { watchOrder } from '../checkers/watch-order.ts'
+import { watchOrder } from '../checkers/data-types/watch-order.ts'
+import { stats } from '../checkers/run/stats.ts'
 import { defineWorkload, type WatchedRegisterCall } from '../harness/index.ts'
 import { drawPerKey, threadsPerKey } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'

@@ -3,8 +3,8 @@
  * written, as two doctors do who each go off call because the other one is on. Every pair of keys is used once.
  */
 
-import { stats } from '../checkers/stats.ts'
-import { writeSkew } from '../checkers/write-skew.ts'
+import { stats } from '../checkers/run/stats.ts'
+import { writeSkew } from '../checkers/transactions/write-skew.ts'
 import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'

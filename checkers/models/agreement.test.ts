@@ -1,10 +1,10 @@
 /** Every model here: the search agrees with the definition, and what `explains` and `group` promise holds. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../checker.ts'
-import type { History } from '../history/history.ts'
-import { linearizable } from '../linearizable.ts'
-import { getObjectModel, type Model } from '../model.ts'
+import { unlimited } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
+import { getObjectModel, type Model } from '../core/model.ts'
+import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import {
   beginnings,
   bruteForce,

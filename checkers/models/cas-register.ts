@@ -11,7 +11,7 @@ import {
   type Settings,
   show,
   tag,
-} from '../model.ts'
+} from '../core/model.ts'
 
 export type RegisterOp =
   | { readonly f: 'read'; readonly value: Primitive; readonly failedCas?: Pair }

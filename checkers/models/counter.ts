@@ -3,7 +3,7 @@
  * `add-and-get`, which returns the sum. Results of the other updates are ignored, because many clients repeat
  * the value that they sent.
  */
-import { type Model, NotInModel, type Recorded, type Settings } from '../model.ts'
+import { type Model, NotInModel, type Recorded, type Settings } from '../core/model.ts'
 
 export type CounterOp =
   | { readonly f: 'add'; readonly by: number }

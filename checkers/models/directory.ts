@@ -1,6 +1,6 @@
 /** The names in a file system. Create and rename are atomic, and replace a file that has the name already. */
-import type { Key } from '../history/history.ts'
-import { type Model, NotInModel, type Recorded } from '../model.ts'
+import type { Key } from '../core/history/history.ts'
+import { type Model, NotInModel, type Recorded } from '../core/model.ts'
 
 /** Path → the number of the file. */
 type Names = Readonly<Record<string, number>>

@@ -1,5 +1,5 @@
 /** A key-value store of strings with get, put and append. A missing key reads as the empty string or null. */
-import { type Model, NotInModel, type Recorded, type Settings, show } from '../model.ts'
+import { type Model, NotInModel, type Recorded, type Settings, show } from '../core/model.ts'
 
 export interface KvOp {
   readonly f: 'get' | 'put' | 'append'

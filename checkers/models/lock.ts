@@ -2,7 +2,7 @@
  * A lock with an owner and fencing tokens: `acquire` when it is free, `release` by its holder. See
  * `locks/operations.ts` for the forms that histories use.
  */
-import { lockModel } from '../locks/model.ts'
+import { lockModel } from './locks/model.ts'
 
 export const configure = lockModel({
   name: 'lock',

@@ -4,7 +4,7 @@
  * same list, in which the reads have their results. Null is a register that was never written.
  */
 
-import { type CanonicalMap, CanonicalMaps, empty } from '../collections/canonical-maps.ts'
+import { ownValue } from '../core/maps.ts'
 import {
   type Model,
   NotInModel,
@@ -14,8 +14,8 @@ import {
   type Settings,
   show,
   tag,
-} from '../model.ts'
-import { ownValue } from '../shared/maps.ts'
+} from '../core/model.ts'
+import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
 
 export interface MultiRegisterOp {
   /** What the registers held before the transaction. */

@@ -2,7 +2,7 @@
  * A mutex as in Knossos: `acquire` when it is free, `release` when it is held, by any process. The model `lock`
  * has holders.
  */
-import { type Model, NotInModel, type Settings } from '../model.ts'
+import { type Model, NotInModel, type Settings } from '../core/model.ts'
 
 export type MutexOp = 'acquire' | 'release'
 

@@ -2,10 +2,10 @@
  * A priority queue of numbers: `insert` one, `extract-min` the smallest. An extraction that returns null found
  * it empty.
  */
-import { type CanonicalMap, CanonicalMaps, empty } from '../collections/canonical-maps.ts'
-import { createCollectionModel } from '../collections/collection-model.ts'
-import type { CollectionOp } from '../collections/collection-op.ts'
-import { NotInModel } from '../model.ts'
+import { NotInModel } from '../core/model.ts'
+import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
+import { createCollectionModel } from './shared/collection-model.ts'
+import type { CollectionOp } from './shared/collection-op.ts'
 
 export interface PriorityQueueState {
   readonly maps: CanonicalMaps

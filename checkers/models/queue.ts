@@ -2,10 +2,10 @@
  * A first-in-first-out queue: `enqueue` an element, `dequeue` the oldest one. A dequeue that returns null found
  * it empty.
  */
-import { type CanonicalMap, CanonicalMaps, empty } from '../collections/canonical-maps.ts'
-import { createCollectionModel } from '../collections/collection-model.ts'
-import type { CollectionOp } from '../collections/collection-op.ts'
-import { primitive } from '../model.ts'
+import { primitive } from '../core/model.ts'
+import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
+import { createCollectionModel } from './shared/collection-model.ts'
+import type { CollectionOp } from './shared/collection-op.ts'
 
 /** The elements by place. An empty queue begins at place 0 again, so that there is only one. */
 export interface QueueState {

@@ -2,7 +2,7 @@
  * A lock that its holder may acquire again, with the same fencing token if there is one. It is free after as
  * many releases (Hazelcast's reentrant locks, as Jepsen tests them).
  */
-import { lockModel } from '../locks/model.ts'
+import { lockModel } from './locks/model.ts'
 
 export const configure = lockModel({
   name: 'reentrant-lock',

@@ -1,5 +1,5 @@
 /** The compare-and-set register without compare-and-set. */
-import { type Model, NotInModel, type Primitive, type Settings } from '../model.ts'
+import { type Model, NotInModel, type Primitive, type Settings } from '../core/model.ts'
 import { configure as casRegister, type RegisterOp } from './cas-register.ts'
 
 export const configure = (settings: Settings = {}): Model<Primitive, RegisterOp> => {

@@ -3,8 +3,6 @@
  * that returns true or false tells whether it changed anything. Each element is an independent object unless
  * whole sets are read.
  */
-import { type CanonicalMap, CanonicalMaps, empty } from '../collections/canonical-maps.ts'
-import { readInitialElements } from '../collections/collection-model.ts'
 import {
   type Model,
   NotInModel,
@@ -14,7 +12,9 @@ import {
   type Settings,
   show,
   tag,
-} from '../model.ts'
+} from '../core/model.ts'
+import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
+import { readInitialElements } from './shared/collection-model.ts'
 
 export type SetOp =
   /** `absent`: it answered that the element was not there before. */

@@ -1,8 +1,8 @@
 /** A stack: `push` an element, `pop` the newest one. A pop that returns null found it empty. */
-import { type CanonicalMap, CanonicalMaps, empty } from '../collections/canonical-maps.ts'
-import { createCollectionModel } from '../collections/collection-model.ts'
-import type { CollectionOp } from '../collections/collection-op.ts'
-import { primitive } from '../model.ts'
+import { primitive } from '../core/model.ts'
+import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
+import { createCollectionModel } from './shared/collection-model.ts'
+import type { CollectionOp } from './shared/collection-op.ts'
 
 /** The elements by their height above the bottom. */
 export interface StackState {

@@ -5,7 +5,7 @@
  * - `malformed-answer`: an answer that no client wrote, such as text in a register of integers.
  * - `protocol-error`: a Maelstrom program printed something that is not a valid message.
  */
-import type { Anomaly, Checker } from '../checker.ts'
+import type { Anomaly, Checker } from '../core/checker.ts'
 import { makeVerdict } from '../shared/define-checker.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'

@@ -2,11 +2,11 @@
  * Whether a run reached its end, and how much its final reads covered. A history that was cut off may lack exactly the
  * events that show a violation, so it is never valid. O(events).
  */
-import { isAnswer } from '../availability.ts'
-import type { Checker } from '../checker.ts'
-import { type History, INVOKE, NEMESIS, NONE } from '../history/history.ts'
+import type { Checker } from '../core/checker.ts'
+import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { pluralize } from '../shared/format.ts'
+import { isAnswer } from './availability.ts'
 
 export const completion: Checker = (history) => {
   const phase = findObservations(history, 'phase').at(-1)?.phase

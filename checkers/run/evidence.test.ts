@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, type UnknownCode, unlimited } from '../checker.ts'
+import { type Anomaly, type UnknownCode, unlimited } from '../core/checker.ts'
 import { type Events, episode, historyOf, phase, read } from '../testing/run-histories.ts'
 import { completion } from './completion.ts'
 import { faultsTookEffect } from './faults.ts'

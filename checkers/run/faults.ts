@@ -1,6 +1,6 @@
 /** Whether the planned faults took effect. A run says nothing about a fault that did not. */
-import type { Checker } from '../checker.ts'
-import type { History } from '../history/history.ts'
+import type { Checker } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
 import {
   type Episode,
   nameEpisode,

@@ -1,5 +1,5 @@
 /** The phases of a run, as its history records them. */
-import type { History } from '../history/history.ts'
+import type { History } from '../core/history/history.ts'
 import { findObservations, type ObservationOf } from '../shared/fault-events.ts'
 
 /** When a phase began, ns; undefined if the run did not reach it. */

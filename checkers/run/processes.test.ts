@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { unlimited } from '../checker.ts'
+import { unlimited } from '../core/checker.ts'
 import type { Exit } from '../shared/fault-events.ts'
 import { type Events, episode, historyOf, observed, read } from '../testing/run-histories.ts'
 import { processes } from './processes.ts'

@@ -10,9 +10,8 @@
  * The run restarts such a node after the last heal. If the new process ends too, no fault explains it any more, unless
  * the node's data was damaged or deleted. The verdict is unknown if something outside the test killed a process.
  */
-import { isAnswer } from '../availability.ts'
-import type { Anomaly, Checker, Verdict } from '../checker.ts'
-import { type History, INVOKE, NEMESIS } from '../history/history.ts'
+import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
+import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
 import {
   type Episode,
   findObservations,
@@ -21,6 +20,7 @@ import {
   readEpisodes,
 } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
+import { isAnswer } from './availability.ts'
 import { findTearing, harmsData } from './tolerance.ts'
 
 type Exit = ObservationOf<'exit'>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../checker.ts'
+import { unlimited } from '../core/checker.ts'
 import type { Probe } from '../shared/fault-events.ts'
 import { type Events, episode, historyOf, observed, phase, read } from '../testing/run-histories.ts'
 import { recovery } from './recovery.ts'

@@ -7,10 +7,8 @@
  *
  * Weaker evidence gives unknown, and so does a failure on a starved host or after a fault that harmed data.
  */
-import { isAnswer } from '../availability.ts'
-import type { Anomaly, Checker, Verdict } from '../checker.ts'
-import { type History, INVOKE, NEMESIS } from '../history/history.ts'
-import { ATTEMPTS } from '../progress.ts'
+import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
+import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
 import {
   findObservations,
   nameEpisode,
@@ -18,7 +16,9 @@ import {
   readEpisodes,
 } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
+import { isAnswer } from './availability.ts'
 import { findPhase } from './phases.ts'
+import { ATTEMPTS } from './progress.ts'
 import { beyondTolerance, findTearing, harmsData, isForced } from './tolerance.ts'
 
 type Probe = ObservationOf<'probe'>

@@ -2,8 +2,8 @@
  * A scripted run, such as a finding, asks one question with a few calls. On a correct system the answer may be that
  * those calls fail, so it needs less than a whole workload does. `recovery.ts` still demands that the system serves.
  */
-import type { Checker } from '../checker.ts'
-import type { History } from '../history/history.ts'
+import type { Checker } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
 
 /**
  * Makes a checker accept a run in which some kind of operation never succeeded, or in which reads saw nothing.

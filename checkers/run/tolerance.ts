@@ -1,6 +1,6 @@
 /** Faults that exceed what a system claims to survive. What goes wrong after them breaks no promise. */
-import type { Anomaly, Checker, Verdict } from '../checker.ts'
-import type { History } from '../history/history.ts'
+import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
 import {
   type Episode,
   nameEpisode,

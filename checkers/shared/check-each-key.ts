@@ -1,6 +1,6 @@
 /** Checks each key of a history separately and combines the verdicts. */
-import type { Anomaly, Checker, Limits, Stats, UnknownCode, Verdict } from '../checker.ts'
-import type { History, Key } from '../history/history.ts'
+import type { Anomaly, Checker, Limits, Stats, UnknownCode, Verdict } from '../core/checker.ts'
+import type { History, Key } from '../core/history/history.ts'
 import { splitByKey } from './split-by-key.ts'
 
 /** How many keys are named for each kind of anomaly, and how many that are unknown. */

@@ -3,9 +3,9 @@
  * validates them.
  */
 
-import type { Checker, Configurable, InitialValues } from '../checker.ts'
-import type { History } from '../history/history.ts'
-import type { DeclaredValues, OptionDeclarations } from '../options.ts'
+import type { Checker, Configurable, InitialValues } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
+import type { DeclaredValues, OptionDeclarations } from '../core/options.ts'
 
 /** The initial value of the object in a history with at most one key. */
 export const findInitialValue = (

@@ -1,7 +1,7 @@
 /** How most checkers are defined, and how they put what they found into one verdict. */
-import type { Anomaly, Checker, Stats, UnknownCode, Verdict } from '../checker.ts'
-import type { History } from '../history/history.ts'
-import { NotInModel } from '../model.ts'
+import type { Anomaly, Checker, Stats, UnknownCode, Verdict } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
+import { NotInModel } from '../core/model.ts'
 import { checkEachKey } from './check-each-key.ts'
 import { abbreviateList } from './format.ts'
 import { Meter, runWithinLimits } from './limits.ts'

@@ -2,7 +2,7 @@
  * The events about faults in a history. Each episode is requested, installed with evidence, and healed with evidence.
  * Observations, such as leader changes and phases of the run, are events of their own.
  */
-import type { History } from '../history/history.ts'
+import type { History } from '../core/history/history.ts'
 
 export type Json =
   | string

@@ -3,7 +3,7 @@
  * place from its request until its heal was acknowledged. Histories without fault events are `before`
  * throughout.
  */
-import type { History } from '../history/history.ts'
+import type { History } from '../core/history/history.ts'
 import { readEpisodes } from './fault-events.ts'
 
 export type Phase = 'before' | 'during' | 'after'

@@ -1,8 +1,8 @@
 /** How summaries and anomalies write counts, lists and elements. */
 
-import type { Anomaly } from '../checker.ts'
-import type { History } from '../history/history.ts'
-import { isComposite, type Primitive, show } from '../model.ts'
+import type { Anomaly } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
+import { isComposite, type Primitive, show } from '../core/model.ts'
 
 /** `3 elements`, `1 element`. */
 export const pluralize = (number: number, noun: string): string =>

@@ -1,5 +1,5 @@
 /** Directed graphs in typed arrays: lists of edges while they are found, then the successors of each node side by side. */
-import { doubled } from '../history/typed-arrays.ts'
+import { doubled } from '../core/history/typed-arrays.ts'
 
 /** Edges in any order; a relation is a bit, so that a set of them is a number. */
 export class Edges {

@@ -2,8 +2,8 @@
  * Names for keys of any type, as objects name their fields by strings. Equal keys have equal names whatever the
  * order of their parts, and different keys have different names: the number 1 is named `1`, the string `"1"`.
  */
-import type { Key } from '../history/history.ts'
-import { canonical } from '../model.ts'
+import type { Key } from '../core/history/history.ts'
+import { canonical } from '../core/model.ts'
 
 interface Names<N extends Key> {
   /** The name of a key. O(key) */

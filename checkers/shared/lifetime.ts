@@ -1,5 +1,5 @@
 /** The rules that jobs and sagas share: work exists only if it was started, is never forgotten, and ends. */
-import type { Call } from '../history/history.ts'
+import type { Call } from '../core/history/history.ts'
 import { GRACE_MS, type KeyHistory, type Step } from './rules.ts'
 
 export const graceOption = {

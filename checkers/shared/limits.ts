@@ -1,6 +1,6 @@
 /** Ends a check with the verdict `unknown` when it exceeds its limits, or when it cannot read the history. */
-import type { Limits, Verdict } from '../checker.ts'
-import { NotInModel } from '../model.ts'
+import type { Limits, Verdict } from '../core/checker.ts'
+import { NotInModel } from '../core/model.ts'
 
 /** Thrown when a check exceeds its limits; the message says which. */
 export class OutOfLimits extends Error {

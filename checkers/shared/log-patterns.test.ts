@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../checker.ts'
+import { unlimited } from '../core/checker.ts'
 import { findLoggedError, findLogPatterns, type LogLine } from './log-patterns.ts'
 
 const lines = (...text: readonly string[]): readonly LogLine[] =>

@@ -2,7 +2,7 @@
  * Finds lines in the logs of nodes that no healthy program prints: panics, uncaught exceptions, data races, failed
  * assertions, lack of memory. Like Jepsen's `log-file-pattern`, with a list of patterns instead of one.
  */
-import type { Limits } from '../checker.ts'
+import type { Limits } from '../core/checker.ts'
 import { ExceptionReader } from './exceptions.ts'
 import { pluralize } from './format.ts'
 

@@ -1,6 +1,6 @@
 /** Reduces operations that violate a model together to a smallest set of them that still does. */
 
-import { type History, HistoryBuilder, NONE } from '../history/history.ts'
+import { type History, HistoryBuilder, NONE } from '../core/history/history.ts'
 import { unlessOutOfLimits } from './limits.ts'
 
 /**

@@ -1,8 +1,8 @@
 /**
  * Everything that a system can promise, in one partial order: consistency models of single objects, isolation levels
- * of transactions (`transactions/lattice.ts`), and how often a message takes effect.
+ * of transactions (`isolation-lattice.ts`), and how often a message takes effect.
  */
-import { impossible, weakerThan } from '../transactions/lattice.ts'
+import { impossible, weakerThan } from './isolation-lattice.ts'
 
 /** The isolation levels that vendors promise, from strong to weak. `schism check --consistency` knows finer ones. */
 const isolationLevels = [

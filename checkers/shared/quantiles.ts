@@ -1,5 +1,5 @@
 /** Quantiles of measured numbers by nearest rank: each is a value that was really measured. */
-import type { Stats } from '../checker.ts'
+import type { Stats } from '../core/checker.ts'
 
 /** `NAME.p50`, `NAME.p99` and `NAME.max`, rounded to a thousandth; nothing for no values. */
 export const summarizeQuantiles = (name: string, values: readonly number[]): Stats => {

@@ -3,9 +3,9 @@
  * from then on are final. No finite history refutes "eventually", so checkers decide whether a replica had
  * converged by its last read.
  */
-import { type History, INVOKE, NEMESIS, NONE, OK } from '../history/history.ts'
+import { type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
+import { appendTo } from '../core/maps.ts'
 import { findObservations, nameEpisode, readEpisodes } from './fault-events.ts'
-import { appendTo } from './maps.ts'
 
 /** An ok read. */
 export interface Read {

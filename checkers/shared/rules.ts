@@ -1,11 +1,18 @@
 /** Defines checkers that state their rules directly on the operations of each key. They suit keys with few operations. */
-import type { Anomaly, Checker } from '../checker.ts'
-import { type Call, type History, INVOKE, type Key, NEMESIS, NONE } from '../history/history.ts'
-import { NotInModel } from '../model.ts'
+import type { Anomaly, Checker } from '../core/checker.ts'
+import {
+  type Call,
+  type History,
+  INVOKE,
+  type Key,
+  NEMESIS,
+  NONE,
+} from '../core/history/history.ts'
+import { appendTo } from '../core/maps.ts'
+import { NotInModel } from '../core/model.ts'
 import { defineChecker, makeVerdict, unexpectedOperation } from './define-checker.ts'
 import { makeAnomaly } from './format.ts'
 import type { Meter } from './limits.ts'
-import { appendTo } from './maps.ts'
 import { explainUnrest, findLastFault } from './quiescence.ts'
 
 export interface Step<Value = unknown> {

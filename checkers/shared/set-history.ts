@@ -1,9 +1,9 @@
 /** Reads the updates and reads of sets from a history, with elements numbered by key and value. */
-import { type History, INVOKE, NEMESIS, NONE, OK } from '../history/history.ts'
-import { Versions } from '../registers/versions.ts'
+import { type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { readList, unexpectedOperation } from './define-checker.ts'
 import type { Meter } from './limits.ts'
 import type { Read } from './quiescence.ts'
+import { Versions } from './registers/versions.ts'
 
 export interface SetRead extends Read {
   /** Numbers of its elements, with repetitions. */

@@ -2,8 +2,8 @@
  * Splits a history by key (Jepsen's `independent`). Operations without a key concern one more object if they are
  * of the same kinds as those with a key; otherwise the history is refused.
  */
-import { type History, INVOKE, type Key, NEMESIS, NONE } from '../history/history.ts'
-import { NotInModel } from '../model.ts'
+import { type History, INVOKE, type Key, NEMESIS, NONE } from '../core/history/history.ts'
+import { NotInModel } from '../core/model.ts'
 
 /** What happened to one key, and the events of the nemesis. */
 export interface KeyHistory {

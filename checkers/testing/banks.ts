@@ -1,6 +1,6 @@
 /** For tests: histories of a bank that does everything right, in which one balance of a read may then be changed. */
 import fc from 'fast-check'
-import type { EventInput } from '../history/history.ts'
+import type { EventInput } from '../core/history/history.ts'
 import { play } from './interleavings.ts'
 
 type Balances = Readonly<Record<string, number | null>>

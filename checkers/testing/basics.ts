@@ -1,5 +1,5 @@
 /** For tests: the definitions of unique ids, counter bounds, queues and locks carried out literally. */
-import type { History, Operation } from '../history/history.ts'
+import type { History, Operation } from '../core/history/history.ts'
 
 const operations = (history: History): readonly Operation[] => [...history.operations()]
 const isOk = ({ outcome }: Operation): boolean => outcome === 'ok'

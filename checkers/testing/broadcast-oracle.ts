@@ -1,6 +1,6 @@
 /** For tests: the definitions of broadcast (Hadzilacos and Toueg 1994) carried out literally, to compare the checker with. */
-import type { BroadcastPromise } from '../broadcast.ts'
-import type { History, Operation } from '../history/history.ts'
+import type { History, Operation } from '../core/history/history.ts'
+import type { BroadcastPromise } from '../data-types/broadcast/index.ts'
 
 const begin = ({ invoke }: Operation): number => invoke.index
 const end = ({ completion }: Operation): number => completion!.index

@@ -3,8 +3,8 @@
  * arbitrations, visible sets and sources. For about six operations. Values may repeat, and indeterminate
  * operations may have happened or not: every choice is tried.
  */
-import type { History } from '../history/history.ts'
-import { type Primitive, primitive } from '../model.ts'
+import type { History } from '../core/history/history.ts'
+import { type Primitive, primitive } from '../core/model.ts'
 import casRegister from '../models/cas-register.ts'
 import { readBy } from './histories.ts'
 

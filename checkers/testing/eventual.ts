@@ -3,8 +3,8 @@
  * updates, and random small histories of replicas to compare the checker with.
  */
 import fc from 'fast-check'
-import type { Order } from '../eventual/cells.ts'
-import { type EventInput, History, type Operation } from '../history/history.ts'
+import { type EventInput, History, type Operation } from '../core/history/history.ts'
+import type { Order } from '../weak-consistency/eventual/cells.ts'
 import { play } from './interleavings.ts'
 
 /** `lost 3`, `divergence x`, …: every departure, by element or key, and `unknown` where one is open. */

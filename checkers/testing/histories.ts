@@ -10,8 +10,8 @@ import {
   type Key,
   type Operation,
   type OpType,
-} from '../history/history.ts'
-import { configureModel, getObjectModel, type Model } from '../model.ts'
+} from '../core/history/history.ts'
+import { configureModel, getObjectModel, type Model } from '../core/model.ts'
 import { restrictHistory } from '../shared/minimize.ts'
 import { type Drawn, play } from './interleavings.ts'
 

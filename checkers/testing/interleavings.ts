@@ -1,6 +1,6 @@
 /** For tests: random small histories of threads that invoke and complete operations in any order. */
 import fc from 'fast-check'
-import { type EventInput, History, type Key, type OpType } from '../history/history.ts'
+import { type EventInput, History, type Key, type OpType } from '../core/history/history.ts'
 
 export interface Drawn {
   readonly f: string

@@ -3,8 +3,8 @@
  * make them: its transactions overlap, some fail and some have no known outcome. What was read is then changed now and then.
  */
 import fc from 'fast-check'
-import { type EventInput, History } from '../history/history.ts'
-import type { DataType } from '../transactions/initial.ts'
+import { type EventInput, History } from '../core/history/history.ts'
+import type { DataType } from '../transactions/isolation/initial.ts'
 
 type Step = readonly [f: string, key: string, value: unknown]
 

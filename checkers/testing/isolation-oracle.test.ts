@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { History } from '../history/history.ts'
+import type { History } from '../core/history/history.ts'
 import { type Given, type Kind, keeps, kinds } from './isolation-oracle.ts'
 import { by, fail, historiesOf, info } from './transactions.ts'
 

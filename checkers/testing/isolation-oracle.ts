@@ -6,7 +6,7 @@
  * that was read is a beginning of the appends in the order of their commits, and its reader has seen every transaction whose element
  * it holds. That a transaction sees its own writes, and the same when it reads twice, is asked for from read atomic on (Elle's `internal`).
  */
-import type { History } from '../history/history.ts'
+import type { History } from '../core/history/history.ts'
 
 type Key = string | number
 type Step = readonly [f: string, key: Key, value: unknown]

@@ -1,7 +1,7 @@
 /** For tests: every level of weak consistency with its definition carried out literally. */
-import type { CheckerPlugin } from '../checker.ts'
-import type { History } from '../history/history.ts'
-import { levels as spectrum } from '../spectrum/levels.ts'
+import type { CheckerPlugin } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
+import { levels as spectrum } from '../weak-consistency/spectrum/levels.ts'
 import * as oracle from './causal-oracle.ts'
 import { guaranteed } from './session-oracle.ts'
 

@@ -1,6 +1,6 @@
 /** For tests: small random histories of a log with one partition, and its anomalies by their definitions. */
 import fc from 'fast-check'
-import { type EventInput, History, type Operation, type OpType } from '../history/history.ts'
+import { type EventInput, History, type Operation, type OpType } from '../core/history/history.ts'
 
 type Entry = readonly [offset: number, message: number]
 

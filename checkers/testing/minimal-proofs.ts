@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
-import { type Checker, unlimited } from '../checker.ts'
-import type { History } from '../history/history.ts'
+import { type Checker, unlimited } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
 import { only } from './histories.ts'
 
 /** Every proof shows its anomaly by itself, and not without any one of its operations. */

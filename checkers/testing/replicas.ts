@@ -3,7 +3,7 @@
  * delivered, and random histories of three such replicas with some states made wrong.
  */
 import fc from 'fast-check'
-import { type EventInput, History } from '../history/history.ts'
+import { type EventInput, History } from '../core/history/history.ts'
 
 interface Made {
   readonly id: number

@@ -1,5 +1,5 @@
 /** Builds the histories of whole runs, with phases, faults and observations. Times are in seconds. */
-import { type EventInput, History } from '../history/history.ts'
+import { type EventInput, History } from '../core/history/history.ts'
 import type { Evidence, Harm, Json, Observation } from '../shared/fault-events.ts'
 
 export type Events = readonly EventInput[]

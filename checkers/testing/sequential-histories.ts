@@ -1,6 +1,6 @@
 /** For tests: histories written as the programs of processes (litmus tests), also random ones. */
 import fc from 'fast-check'
-import { type EventInput, History } from '../history/history.ts'
+import { type EventInput, History } from '../core/history/history.ts'
 
 /**
  * A history from one text a process: `wx=1` writes, `rx=1` reads, `cx=1>2` compares and sets key x; with

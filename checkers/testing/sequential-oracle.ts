@@ -2,8 +2,8 @@
  * For tests: the definition of sequential consistency (Lamport 1979) carried out literally, by trying all
  * interleavings of what the processes did.
  */
-import type { History, Key } from '../history/history.ts'
-import { getObjectModel, type Model } from '../model.ts'
+import type { History, Key } from '../core/history/history.ts'
+import { getObjectModel, type Model } from '../core/model.ts'
 import { readBy } from './histories.ts'
 
 interface Op<O> {

@@ -2,8 +2,8 @@
  * For tests: the session guarantees carried out literally, by trying all sources, orders of the writes and
  * sets of visible writes. For about six operations.
  */
-import type { History } from '../history/history.ts'
-import type { Primitive } from '../model.ts'
+import type { History } from '../core/history/history.ts'
+import type { Primitive } from '../core/model.ts'
 import { choices, type Op, observes, orders } from './causal-oracle.ts'
 
 /** The operations with what each one observed: the place of a write, or -1 for the initial value. */

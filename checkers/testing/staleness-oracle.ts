@@ -2,7 +2,7 @@
  * For tests: the definitions of k-atomicity and Δ-atomicity carried out literally on the operations of one
  * register, by trying all orders.
  */
-import type { History } from '../history/history.ts'
+import type { History } from '../core/history/history.ts'
 import { someOrder } from './histories.ts'
 
 interface Op {

@@ -2,7 +2,7 @@
  * For tests: histories of replicated stores that keep exactly what they promise, long enough that no
  * oracle could judge them. A level that calls one of its own stores a violation raises a false alarm.
  */
-import { type EventInput, History } from '../history/history.ts'
+import { type EventInput, History } from '../core/history/history.ts'
 
 /**
  * - `atomic`: every operation takes effect between its invocation and its completion;

@@ -3,7 +3,7 @@
  * are drawn, and what right ones answer. Values are few, so that they repeat.
  */
 import fc from 'fast-check'
-import type { Model } from '../model.ts'
+import type { Model } from '../core/model.ts'
 import counter from '../models/counter.ts'
 import lock from '../models/lock.ts'
 import multiRegister from '../models/multi-register.ts'

@@ -2,8 +2,8 @@
  * Transactional histories in short, as Elle's tests write them: "ax1ry12" appends 1 to x and reads y = [1 2],
  * "wx1ry2" writes 1 to x and reads y = 2, "rx" reads nothing. Keys are letters, elements digits.
  */
-import { type EventInput, History } from '../history/history.ts'
-import type { DataType } from '../transactions/initial.ts'
+import { type EventInput, History } from '../core/history/history.ts'
+import type { DataType } from '../transactions/isolation/initial.ts'
 
 export type MicroOperation = readonly [f: string, key: string, value: unknown]
 

@@ -3,7 +3,7 @@
  * invocation or its completion, and some answers are then exchanged for those of other elements, or for none.
  */
 import fc from 'fast-check'
-import { History } from '../history/history.ts'
+import { History } from '../core/history/history.ts'
 import { play } from './interleavings.ts'
 import type { CollectionKind } from './subjects-collections.ts'
 

@@ -3,7 +3,7 @@
  * build chains, some outcomes stay unknown, some answers are wrong.
  */
 import fc from 'fast-check'
-import { History } from '../history/history.ts'
+import { History } from '../core/history/history.ts'
 import { play } from './interleavings.ts'
 import { casSubject } from './subjects.ts'
 

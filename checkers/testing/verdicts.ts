@@ -1,5 +1,5 @@
 /** What tests ask of verdicts. */
-import type { Verdict } from '../checker.ts'
+import type { Verdict } from '../core/checker.ts'
 
 /** The types of a verdict's anomalies, as they are told. */
 export const typesOf = (verdict: Verdict): readonly string[] =>

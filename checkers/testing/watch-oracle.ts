@@ -1,6 +1,6 @@
 /** For tests: the guarantees of watches (etcd.io, learning/api_guarantees) carried out literally, to compare the checker with. */
-import type { History, Operation } from '../history/history.ts'
-import type { Change } from '../watch/events.ts'
+import type { History, Operation } from '../core/history/history.ts'
+import type { Change } from '../data-types/watch/events.ts'
 
 interface Call {
   readonly operation: Operation

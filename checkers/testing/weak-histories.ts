@@ -1,6 +1,6 @@
 /** For tests: random small histories of registers in which reads return anything that anyone writes. */
 import fc from 'fast-check'
-import { type EventInput, History } from '../history/history.ts'
+import { type EventInput, History } from '../core/history/history.ts'
 
 interface Shape {
   readonly operations: number

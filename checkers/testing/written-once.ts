@@ -1,6 +1,6 @@
 /** For tests: random transactions on three registers, each of which is written once at most. */
 import fc from 'fast-check'
-import { type EventInput, History } from '../history/history.ts'
+import { type EventInput, History } from '../core/history/history.ts'
 import { asked, microOperations } from './transactions.ts'
 
 /** Reads see what is written somewhere, or nil. Some transactions overlap all that follow, some fail. */

@@ -4,8 +4,8 @@
  * test`.
  */
 import { z } from 'zod'
-import type { OptionDeclaration } from '../../checkers/options.ts'
-import { parseOption } from '../../checkers/options.ts'
+import type { OptionDeclaration } from '../../checkers/core/options.ts'
+import { parseOption } from '../../checkers/core/options.ts'
 import {
   type EntryName,
   entryName,

@@ -5,7 +5,7 @@ import {
   type OptionDeclaration,
   type OptionValue,
   parseOption,
-} from '../../checkers/options.ts'
+} from '../../checkers/core/options.ts'
 import { defined } from '../../results/defined.ts'
 import type { Conclusion } from '../../results/outcome.ts'
 import {

@@ -8,7 +8,7 @@ import {
   describeDefault,
   describeExpected,
   type OptionDeclarations,
-} from '../../checkers/options.ts'
+} from '../../checkers/core/options.ts'
 import { defined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { type Catalog, loadCatalog } from '../catalog.ts'

@@ -1,7 +1,7 @@
 /** `schism runs`: list runs, newest first. */
 
 import { relative } from 'node:path'
-import { parseOption } from '../../checkers/options.ts'
+import { parseOption } from '../../checkers/core/options.ts'
 import { RunIndex } from '../../results/archive/index.ts'
 import { rowOutcomes } from '../../results/archive/row.ts'
 import { type Selection, selectRuns } from '../../results/archive/select.ts'

@@ -4,7 +4,7 @@
  * filled in, except between single quotes, from the environment, the lines above and earlier files. A dollar that
  * begins no variable stays.
  */
-import { ownValue } from '../../checkers/shared/maps.ts'
+import { ownValue } from '../../checkers/core/maps.ts'
 import { messageOf } from '../errors.ts'
 import { interpolate } from './interpolate.ts'
 

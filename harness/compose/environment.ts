@@ -4,7 +4,7 @@
  */
 
 import { readFileSync } from 'node:fs'
-import { ownValue } from '../../checkers/shared/maps.ts'
+import { ownValue } from '../../checkers/core/maps.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { readVariables, type Values } from './dotenv.ts'
 

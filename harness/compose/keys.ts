@@ -2,7 +2,7 @@
  * Lists the keys of a compose file that schism ignores. Some have no effect on a test. For the others, and for unknown
  * keys, schism prints a line with the reason before the run.
  */
-import { ownValue } from '../../checkers/shared/maps.ts'
+import { ownValue } from '../../checkers/core/maps.ts'
 import type { Raw } from './merge.ts'
 import { buildSchema, mountSchema, networkSchema, serviceSchema } from './schema.ts'
 

@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { z } from 'zod'
-import { ownValue } from '../../checkers/shared/maps.ts'
+import { ownValue } from '../../checkers/core/maps.ts'
 import { suggestion } from '../catalog.ts'
 import { findBestIssue } from '../schedule/check.ts'
 import { ComposeDocument, type Path } from './document.ts'

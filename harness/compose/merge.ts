@@ -2,7 +2,7 @@
  * Merges one compose file over another, or a service over the one that it extends, as docker compose does: maps by key,
  * lists joined, commands replaced. Parts that may be a list or a map become maps first.
  */
-import { ownValue } from '../../checkers/shared/maps.ts'
+import { ownValue } from '../../checkers/core/maps.ts'
 
 export type Raw = Readonly<Record<string, unknown>>
 

@@ -2,7 +2,7 @@
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { z } from 'zod'
-import { ownValue } from '../../checkers/shared/maps.ts'
+import { ownValue } from '../../checkers/core/maps.ts'
 import type { UsageError } from '../errors.ts'
 import { findBestIssue } from '../schedule/check.ts'
 import type { ComposeDocument, Path } from './document.ts'

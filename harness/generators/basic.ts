@@ -1,5 +1,5 @@
 /** The smallest generators: nothing, one call, calls from a state, several one after another. */
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
 

@@ -1,5 +1,5 @@
 /** Limits the number of calls, their time and their rate, and delays them. */
-import type { Call, HistoryEvent } from '../../checkers/history/history.ts'
+import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
 import { called, done, follow } from './basic.ts'

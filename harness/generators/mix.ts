@@ -1,5 +1,5 @@
 /** A random choice among generators for every call. */
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
 import { follow, sooner } from './basic.ts'

@@ -3,7 +3,7 @@
  * generator of its own and moves on to a fresh key when that is done. Checking cost grows fast with
  * the operations and threads on one key, so a long run is many short histories (Jepsen's `independent`).
  */
-import type { Call, Key } from '../../checkers/history/history.ts'
+import type { Call, Key } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import { sequence } from './basic.ts'
 import { share, synchronize } from './threads.ts'

@@ -1,5 +1,5 @@
 /** Exactly these calls, each on its thread and at its time: how a recorded run is made again, or a part of it. */
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import type { Generator, Step } from '../plugin/generator.ts'
 
 /** One call of a script. */

@@ -1,5 +1,5 @@
 /** Assigns work to threads: phases over all of them, reserved ranges, a copy for each. */
-import type { Call, HistoryEvent } from '../../checkers/history/history.ts'
+import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import { done, follow, sooner } from './basic.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import { stream } from '../random.ts'
 import { simulate } from '../testing/simulate.ts'
 import { limit, type TransactionCall, transactionHabits, transactions } from './index.ts'

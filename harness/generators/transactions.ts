@@ -3,7 +3,7 @@
  * Alvaro, VLDB 2020). What is written to a key are 1, 2, 3, …: each once, so that a read names its write. A key that was written
  * often enough gives way to a fresh one: short version orders are cheap to read and to judge.
  */
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { Options, OptionValues } from '../plugin/options.ts'
 import type { Stream } from '../plugin/random.ts'

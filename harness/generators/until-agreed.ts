@@ -1,5 +1,5 @@
 /** Final reads. They are repeated until all threads see the same and nothing is missing, because late is not lost. */
-import type { Call, HistoryEvent, Key } from '../../checkers/history/history.ts'
+import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
 import { milliseconds } from '../clock.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import { done, repeat, sequence } from './basic.ts'

@@ -3,7 +3,7 @@
  * faults. The same hunt and seed always give the same run.
  */
 import fc from 'fast-check'
-import { formatOption, type OptionValue } from '../../checkers/options.ts'
+import { formatOption, type OptionValue } from '../../checkers/core/options.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../results/run.ts'
 import { LARGEST_SEED, type RunParameters } from '../../results/run-parameters.ts'
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'

@@ -6,7 +6,7 @@
  * need two faults at the right moment.
  */
 
-import type { OptionValue } from '../../checkers/options.ts'
+import type { OptionValue } from '../../checkers/core/options.ts'
 import type { Json } from '../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
 import type { Fault } from '../plugin/fault.ts'

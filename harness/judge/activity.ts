@@ -1,5 +1,5 @@
 /** What a search and the minimizer need to know about a history. It is small enough to pass between processes. */
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import {
   type Episode,
   type Json,

@@ -2,8 +2,8 @@
  * Notes on violations in histories from other tools that depend on assumptions: the initial state, the meaning of
  * failures, and the model if the operations fit two.
  */
-import { type Limits, type Verdict, worst } from '../../checkers/checker.ts'
-import { FAIL, type History } from '../../checkers/history/history.ts'
+import { type Limits, type Verdict, worst } from '../../checkers/core/checker.ts'
+import { FAIL, type History } from '../../checkers/core/history/history.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { recordUnjudged } from '../../results/unjudged.ts'
 import { weakerModels } from './infer-model.ts'

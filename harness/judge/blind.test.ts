@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
-import { type EventInput, History } from '../../checkers/history/history.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
+import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { loadPlugIns } from '../catalog.ts'
 import { selectCheckers } from './select.ts'
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { type Checker, unlimited } from '../../checkers/checker.ts'
-import { type EventInput, History } from '../../checkers/history/history.ts'
-import { linearizable } from '../../checkers/linearizable.ts'
+import { type Checker, unlimited } from '../../checkers/core/checker.ts'
+import { type EventInput, History } from '../../checkers/core/history/history.ts'
+import { set } from '../../checkers/data-types/set/index.ts'
 import register from '../../checkers/models/register.ts'
-import { set } from '../../checkers/set.ts'
+import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
 import { explainViolation } from './explanation.ts'
 import { makeVerdictRecord } from './record.ts'
 

@@ -3,10 +3,10 @@
  * consistency levels the history satisfies. Runs after the verdict and never changes it. Explanations that exceed the
  * limits are left out.
  */
-import type { Checker, Limits } from '../../checkers/checker.ts'
-import type { History } from '../../checkers/history/history.ts'
-import type { LongestPrefix } from '../../checkers/linearizable/longest-prefix.ts'
-import type { Model } from '../../checkers/model.ts'
+import type { Checker, Limits } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
+import type { Model } from '../../checkers/core/model.ts'
+import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
 import type { Placement, VerdictRecord } from '../../results/run.ts'
 
 /** Maximum number of operations to keep of a partial order: the last ones, before the violation. */
@@ -33,7 +33,7 @@ const findPartialOrder = async (
   history: History,
   limits: Limits,
 ): Promise<Pick<VerdictRecord, 'witness'>> => {
-  const { findWitness } = await import('../../checkers/linearizable/witness.ts')
+  const { findWitness } = await import('../../checkers/strong-consistency/linearizable/witness.ts')
   const found = findWitness(history, model, limits)
   return found.valid === false ? { witness: { ...found, partial: bounded(found.partial) } } : {}
 }
@@ -48,7 +48,7 @@ const findPlacement = async (
   history: History,
   limits: Limits,
 ): Promise<{ readonly placement?: Placement }> => {
-  const { default: spectrum } = await import('../../checkers/spectrum.ts')
+  const { default: spectrum } = await import('../../checkers/weak-consistency/spectrum/index.ts')
   const place = spectrum.against(model)
   if (typeof place === 'string') return {}
   const { valid, stats, ...rest } = place(history, limits)

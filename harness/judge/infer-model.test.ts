@@ -1,6 +1,6 @@
 /** Histories of many workloads whose operations are called alike: each gets its own model, or none. */
 import { describe, expect, test } from 'vitest'
-import { type EventInput, History } from '../../checkers/history/history.ts'
+import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { inferModel } from './infer-model.ts'
 
 /** Operations of one process that succeeded: what was asked for, and what came back. */

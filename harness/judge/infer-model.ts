@@ -1,5 +1,5 @@
 /** Infers the model of a history from another tool, by its operations and their values. */
-import { type History, NEMESIS } from '../../checkers/history/history.ts'
+import { type History, NEMESIS } from '../../checkers/core/history/history.ts'
 import { UsageError } from '../errors.ts'
 import type { CheckerChoice } from './input.ts'
 import {

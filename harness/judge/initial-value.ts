@@ -1,6 +1,6 @@
 /** Infers the initial value of objects from a history. */
-import type { History, HistoryEvent } from '../../checkers/history/history.ts'
-import { primitive } from '../../checkers/model.ts'
+import type { History, HistoryEvent } from '../../checkers/core/history/history.ts'
+import { primitive } from '../../checkers/core/model.ts'
 
 /** An access to an object: an operation, or a micro-operation of a transaction. */
 type Access = readonly [f: string, object: unknown, value: unknown]

@@ -1,7 +1,7 @@
 /** Inputs of a check: a run's folder or a history file, and how to read it. */
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { History } from '../../checkers/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import { type ReadOptions, readHistory, readStandardInput } from '../../results/formats/read.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'

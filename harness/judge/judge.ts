@@ -1,6 +1,6 @@
 /** Checks one run and writes its report, within limits of time and memory. */
 
-import { History } from '../../checkers/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import type { JudgeInput, ReportMode } from './input.ts'
 import type { CheckLimits } from './limits.ts'
 import { JudgePool } from './pool.ts'

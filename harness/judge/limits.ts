@@ -1,5 +1,5 @@
 /** Limits of a check: time from now on, and memory for all its threads together. */
-import type { Limits } from '../../checkers/checker.ts'
+import type { Limits } from '../../checkers/core/checker.ts'
 import type { Reason } from '../../results/outcome.ts'
 import { monotonicMs } from '../clock.ts'
 

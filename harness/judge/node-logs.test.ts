@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
 import { findNotesIn } from './node-logs.ts'
 
 let folder: string

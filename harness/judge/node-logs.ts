@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Limits } from '../../checkers/checker.ts'
+import type { Limits } from '../../checkers/core/checker.ts'
 import { findLogPatterns, type LogLine } from '../../checkers/shared/log-patterns.ts'
 import { readEnd } from '../../results/read-end.ts'
 import { files } from '../../results/store.ts'

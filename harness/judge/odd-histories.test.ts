@@ -2,8 +2,8 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Checker, Limits } from '../../checkers/checker.ts'
-import type { History } from '../../checkers/history/history.ts'
+import type { Checker, Limits } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import { answers } from '../../checkers/run/answers.ts'
 import { processes } from '../../checkers/run/processes.ts'
 import { recovery } from '../../checkers/run/recovery.ts'

@@ -1,12 +1,12 @@
 /** The operations and checkers of a run, which follow from its record. */
 
-import type { Checker } from '../../checkers/checker.ts'
-import { performanceWithin } from '../../checkers/performance.ts'
-import { progressWithin } from '../../checkers/progress.ts'
+import type { Checker } from '../../checkers/core/checker.ts'
 import { answers } from '../../checkers/run/answers.ts'
 import { completion } from '../../checkers/run/completion.ts'
 import { faultsTookEffect } from '../../checkers/run/faults.ts'
+import { performanceWithin } from '../../checkers/run/performance.ts'
 import { processes } from '../../checkers/run/processes.ts'
+import { progressWithin } from '../../checkers/run/progress.ts'
 import { recovery } from '../../checkers/run/recovery.ts'
 import { forScript } from '../../checkers/run/script.ts'
 import { withinTolerance } from '../../checkers/run/tolerance.ts'

@@ -1,8 +1,8 @@
 /** Applies a workload's row of the promise table (`workloads/shared/promise-table.ts`) to the promise of a run. */
-import type { Checker, Verdict } from '../../checkers/checker.ts'
-import type { History } from '../../checkers/history/history.ts'
-import { limitPolls } from '../../checkers/sequential/decide-sequential.ts'
+import type { Checker, Verdict } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import { pluralize } from '../../checkers/shared/format.ts'
+import { limitPolls } from '../../checkers/strong-consistency/sequential/decide-sequential.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { Workload } from '../plugin/workload.ts'
 

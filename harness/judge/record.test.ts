@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Checker } from '../../checkers/checker.ts'
-import { History } from '../../checkers/history/history.ts'
+import type { Checker } from '../../checkers/core/checker.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import type { ReasonCode } from '../../results/outcome.ts'
 import { startLimits } from './limits.ts'
 import { judgeHistory, makeVerdictRecord, withReasons } from './record.ts'

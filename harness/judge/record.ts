@@ -1,7 +1,7 @@
 /** Runs checkers on a history and records their verdict. Stored runs, runs in memory and foreign files all come here. */
-import { type Checker, type Verdict, worst } from '../../checkers/checker.ts'
-import type { History } from '../../checkers/history/history.ts'
-import { explainNoSuccess } from '../../checkers/stats.ts'
+import { type Checker, type Verdict, worst } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
+import { explainNoSuccess } from '../../checkers/run/stats.ts'
 import { defined } from '../../results/defined.ts'
 import { conclude, type Reason } from '../../results/outcome.ts'
 import type { FoundAnomaly, VerdictRecord } from '../../results/run.ts'

@@ -1,7 +1,7 @@
 /** Creates the reports of a verdict: `report.html` in the run's folder, and text for the console. */
 
 import { join } from 'node:path'
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import { defined } from '../../results/defined.ts'
 import { isSavedFinding } from '../../results/finding.ts'
 import { consoleReport, formatReplayCommand } from '../../results/report/console.ts'

@@ -3,13 +3,13 @@
  * more consistency levels, or a checker without a model. Loads no other plug-ins.
  */
 
-import { availability } from '../../checkers/availability.ts'
-import type { Checker, CheckerPlugin } from '../../checkers/checker.ts'
-import type { History } from '../../checkers/history/history.ts'
-import { configureModel, type Model, NotInModel } from '../../checkers/model.ts'
+import type { Checker, CheckerPlugin } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
+import { configureModel, type Model, NotInModel } from '../../checkers/core/model.ts'
+import type { DeclaredValues, OptionDeclarations } from '../../checkers/core/options.ts'
 import casRegister from '../../checkers/models/cas-register.ts'
-import type { DeclaredValues, OptionDeclarations } from '../../checkers/options.ts'
-import { unknownIfVacuous } from '../../checkers/shared/unknown-if-vacuous.ts'
+import { availability } from '../../checkers/run/availability.ts'
+import { unknownIfVacuous } from '../../checkers/weak-consistency/unknown-if-vacuous.ts'
 import { defined } from '../../results/defined.ts'
 import { loadPlugIn, loadPlugIns, suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
@@ -278,7 +278,7 @@ const withOthers = async (name: string, level: Checker, model = defaultModel): P
   // These two levels gain nothing from the others, and most checks use them, so loading the others would only cost
   // time.
   if (name === DEFAULT || name === SPECTRUM) return unknownIfVacuous(level, model)
-  const { atLevel } = await import('../../checkers/spectrum/at-level.ts')
+  const { atLevel } = await import('../../checkers/weak-consistency/spectrum/at-level.ts')
   return unknownIfVacuous(atLevel(name, level, model), model)
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { History, type HistoryEvent } from '../../checkers/history/history.ts'
+import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
 import { faultsIn, listSituations, messageKindOf, Situations } from './situations.ts'
 
 const nemesis = (f: string, type: 'ok' | 'fail' | 'invoke', value: object): HistoryEvent =>

@@ -2,7 +2,7 @@
  * Coverage of a run: which message types reached nodes under which active faults. An election during a partition is a
  * different situation than one without faults. A hunt that finds no new situations has exhausted its random choices.
  */
-import type { History, HistoryEvent } from '../../checkers/history/history.ts'
+import type { History, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import type { LogLine } from '../../results/report/log-excerpt.ts'
 

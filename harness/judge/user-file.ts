@@ -9,6 +9,7 @@ import { writeFile } from 'node:fs/promises'
 import { basename, dirname, extname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { BundleError, bundle } from '../bundle.ts'
+import { findPlugInFile } from '../catalog.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { findDeclarationProblem } from '../options.ts'
@@ -44,6 +45,9 @@ export const findOwnModule = (name: string): string | undefined => {
   if (name === 'schism/generators') return join(root, `harness/generators/index${extension}`)
   const [, folder, file] = /^schism\/(workloads|checkers|protocols)\/([\w/-]+)$/.exec(name) ?? []
   if (folder === undefined) return undefined
+  // A checker is exported by its name; other files of `checkers/` by their paths.
+  const checker = folder === 'checkers' ? findPlugInFile('checkers', file!) : undefined
+  if (checker !== undefined) return checker
   const home = folder === 'protocols' ? join('systems', folder) : folder
   return join(root, home, `${file}${extension}`)
 }

@@ -3,11 +3,11 @@
  * have `add` and `read`, and some reads return a version beside the value, or everything ever written. Checked as a
  * register, such a history would show false violations.
  */
-import { type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/history/history.ts'
-import { TRANSACTION } from '../../checkers/history/values.ts'
-import { getRecorded } from '../../checkers/linearizable/part.ts'
-import { readLockOperation } from '../../checkers/locks/operations.ts'
-import { type Primitive, primitive } from '../../checkers/model.ts'
+import { type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/core/history/history.ts'
+import { TRANSACTION } from '../../checkers/core/history/values.ts'
+import { type Primitive, primitive } from '../../checkers/core/model.ts'
+import { readLockOperation } from '../../checkers/models/locks/operations.ts'
+import { getRecorded } from '../../checkers/shared/part.ts'
 
 /** Values of operations with these names: their arguments (`INVOKE`) or their results (`OK`). */
 function* valuesOf(

@@ -4,8 +4,8 @@
  */
 
 import type { MessagePort } from 'node:worker_threads'
-import type { Checker, Limits } from '../../checkers/checker.ts'
-import type { History } from '../../checkers/history/history.ts'
+import type { Checker, Limits } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { recordUnjudged } from '../../results/unjudged.ts'
@@ -106,7 +106,7 @@ const withWitness = async (
   verdict: VerdictRecord,
   limits: Limits,
 ): Promise<VerdictRecord> => {
-  const { findWitness } = await import('../../checkers/linearizable/witness.ts')
+  const { findWitness } = await import('../../checkers/strong-consistency/linearizable/witness.ts')
   const model = await selectModel(input, history)
   return { ...verdict, witness: findWitness(history, model, limits) }
 }

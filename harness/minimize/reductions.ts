@@ -3,7 +3,7 @@
  * targets, shorter faults or less waiting. They do not check whether a variant still shows the violation.
  */
 
-import { formatOption } from '../../checkers/options.ts'
+import { formatOption } from '../../checkers/core/options.ts'
 import type { Json } from '../../checkers/shared/fault-events.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-parameters.ts'

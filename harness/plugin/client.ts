@@ -1,5 +1,5 @@
 /** Clients: they send a workload's calls to the tested system. */
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import type { Cluster } from './cluster.ts'
 import type { DataType, DataTypes } from './data-types.ts'
 import type { ClusterNode } from './members.ts'

@@ -4,14 +4,14 @@
  * (docs/extending.md).
  */
 
-import type { DeliveryCall } from '../../checkers/delivery.ts'
-import type { FileCall } from '../../checkers/file-contents.ts'
-import type { Call, Key } from '../../checkers/history/history.ts'
-import type { JobCall } from '../../checkers/job-output.ts'
+import type { Call, Key } from '../../checkers/core/history/history.ts'
+import type { DeliveryCall } from '../../checkers/data-types/delivery.ts'
+import type { FileCall } from '../../checkers/data-types/file-contents.ts'
+import type { JobCall } from '../../checkers/data-types/job-output.ts'
+import type { SagaCall } from '../../checkers/data-types/saga-outcome.ts'
+import type { WatchedRegisterCall } from '../../checkers/data-types/watch-order.ts'
 import type { DirectoryCall } from '../../checkers/models/directory.ts'
-import type { SagaCall } from '../../checkers/saga-outcome.ts'
 import type { Json } from '../../checkers/shared/fault-events.ts'
-import type { WatchedRegisterCall } from '../../checkers/watch-order.ts'
 
 export type { DeliveryCall, DirectoryCall, FileCall, JobCall, SagaCall, WatchedRegisterCall }
 

@@ -5,7 +5,7 @@
  * generator's successor after an event. So generators can be tested on a simulated clock, without I/O, and one seed
  * always gives the same sequence.
  */
-import type { Call, HistoryEvent } from '../../checkers/history/history.ts'
+import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 
 /**
  * State of the run when a generator is asked. Thread numbers are stable; process numbers change after an

@@ -1,8 +1,8 @@
 /**
  * Options of systems and workloads, which a user sets with `--option name=value`, and parameters of templates.
- * `checkers/options.ts` has the kinds of declarations.
+ * `checkers/core/options.ts` has the kinds of declarations.
  */
-import type { OptionDeclaration, OptionValue } from '../../checkers/options.ts'
+import type { OptionDeclaration, OptionValue } from '../../checkers/core/options.ts'
 
 /**
  * An option of a plug-in. It always has a default, because a run records the value of every option.

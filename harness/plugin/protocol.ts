@@ -2,7 +2,7 @@
  * Clients for user-defined systems, such as those in a compose file: `--client NAME`. A protocol describes its
  * clients like a system in `systems/` does, but for any system that speaks the protocol.
  */
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import type { Client, ClientContext } from './client.ts'
 import type { DataType, DataTypes } from './data-types.ts'
 import type { Options } from './options.ts'

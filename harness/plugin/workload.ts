@@ -1,6 +1,6 @@
 /** Workloads: what clients do in a run, and which checkers judge the history. */
-import type { Checker } from '../../checkers/checker.ts'
-import type { Call, HistoryEvent, Key } from '../../checkers/history/history.ts'
+import type { Checker } from '../../checkers/core/checker.ts'
+import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
 import type { ConsistencyModel } from '../../checkers/shared/promises.ts'
 import type { Client, OpenClient } from './client.ts'
 import type { DataType } from './data-types.ts'

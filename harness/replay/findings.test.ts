@@ -5,7 +5,7 @@
  */
 import { basename, dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
 import { findingFiles, listFindings } from '../../results/finding.ts'
 import { readHistory } from '../../results/formats/read.ts'
 import { files } from '../../results/store.ts'

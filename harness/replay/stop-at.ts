@@ -1,7 +1,7 @@
 /** Finds the instant that `--stop-at` means in a recorded run. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { parseOption } from '../../checkers/options.ts'
+import { parseOption } from '../../checkers/core/options.ts'
 import { readRun } from '../../results/read-run.ts'
 import { logExcerpt } from '../../results/report/log-excerpt.ts'
 import { files } from '../../results/store.ts'

@@ -3,7 +3,7 @@
  * call may crash or store garbage, and the system would be blamed for a mistake in the plan.
  */
 import { z } from 'zod'
-import { ownValue } from '../../checkers/shared/maps.ts'
+import { ownValue } from '../../checkers/core/maps.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { UsageError } from '../errors.ts'
 import type { DataType } from '../plugin/data-types.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
-import { type EventInput, History } from '../../checkers/history/history.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
+import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { lines } from '../../checkers/testing/histories.ts'
 import { loadCatalog } from '../catalog.ts'
 import { planCheckersWithNotes, planWorkload } from '../judge/plan-workload.ts'

@@ -1,6 +1,6 @@
 /** What the clients do in the main phase, and for how long. */
 import { once } from 'node:events'
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { type Clock, seconds, sleep } from '../clock.ts'

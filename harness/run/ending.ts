@@ -2,8 +2,8 @@
  * The end of a run: heal everything, wait until the system is ready, do the final reads, and probe whether it serves.
  * This file only records what happens; `checkers/run/` judges it.
  */
-import type { Call, Key } from '../../checkers/history/history.ts'
-import { ATTEMPTS } from '../../checkers/progress.ts'
+import type { Call, Key } from '../../checkers/core/history/history.ts'
+import { ATTEMPTS } from '../../checkers/run/progress.ts'
 import { findLoggedError } from '../../checkers/shared/log-patterns.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { milliseconds, sleep } from '../clock.ts'

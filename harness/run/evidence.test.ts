@@ -1,6 +1,6 @@
 /** Whole simulated runs of a store that misbehaves in chosen ways, judged by the checkers of their plans. */
 import { describe, expect, test } from 'vitest'
-import { unlimited, type Verdict } from '../../checkers/checker.ts'
+import { unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
 import { errorsOf } from '../../results/outcome.ts'
 import type { Schedule } from '../../results/schedule.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import { milliseconds } from '../clock.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import { BrokenClient, DefiniteError, Refused } from '../errors.ts'

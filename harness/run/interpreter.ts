@@ -6,7 +6,7 @@
  * info.
  */
 
-import type { Call, HistoryEvent } from '../../checkers/history/history.ts'
+import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import { type Clock, milliseconds, sleep } from '../clock.ts'
 import { BrokenClient, DefiniteError, messageOf } from '../errors.ts'
 import type { Client, Session } from '../plugin/client.ts'

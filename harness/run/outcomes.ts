@@ -1,5 +1,5 @@
 /** Decides between ok, fail and info, from what a client returns or throws. No other file does. */
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import { codedMessageOf, DefiniteError, MalformedAnswer, Refused } from '../errors.ts'
 import type { ShapeCheck } from './shapes.ts'
 

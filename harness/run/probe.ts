@@ -3,8 +3,8 @@
  * works for every workload, also for one without final reads. The operations come after all that is judged, so they
  * stay out of the history, and only their count goes there.
  */
-import type { Call, HistoryEvent } from '../../checkers/history/history.ts'
-import { ATTEMPTS } from '../../checkers/progress.ts'
+import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
+import { ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { Probe } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
 import { milliseconds, seconds } from '../clock.ts'

@@ -3,7 +3,7 @@
  * that is updated in place. Elsewhere (CI, a pipe) events and a status every ten seconds are plain lines.
  */
 import chalk from 'chalk'
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { monotonicMs } from '../clock.ts'
 

@@ -4,7 +4,7 @@
  */
 
 import { randomInt } from 'node:crypto'
-import { describeDefault } from '../../checkers/options.ts'
+import { describeDefault } from '../../checkers/core/options.ts'
 import { defined } from '../../results/defined.ts'
 import { type FindingPlan, findingPlan, findingSpec } from '../../results/finding.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'

@@ -2,7 +2,7 @@
  * The form that answers must have, for each data type in which the system chooses a part of the answer
  * (`plugin/data-types.ts`). Whether the content is right is a question for the checkers.
  */
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import type { DataType } from '../plugin/data-types.ts'
 
 /** @returns what was expected instead of this answer; undefined if it has the right form */

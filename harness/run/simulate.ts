@@ -2,7 +2,7 @@
  * A complete run in memory on the simulated cluster, with the same steps as on containers. It depends only on the run's
  * record. Nothing is written to disk, which allows thousands of runs a minute.
  */
-import { History, type HistoryEvent } from '../../checkers/history/history.ts'
+import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'

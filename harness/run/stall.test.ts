@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { StallDetector } from './stall.ts'
 
 /** One client's operations of a second each. */

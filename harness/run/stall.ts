@@ -1,6 +1,6 @@
 /** Notices during a run that the system has broken its promise of progress, so that the final reads do not wait for it in vain. */
-import type { HistoryEvent } from '../../checkers/history/history.ts'
-import { ATTEMPTS } from '../../checkers/progress.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { milliseconds } from '../clock.ts'
 import { isAnswered } from './answers.ts'

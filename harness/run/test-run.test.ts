@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { loadCatalog } from '../catalog.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { planRun } from './plan.ts'

@@ -3,7 +3,7 @@
  * Runs on containers in real time or in a simulation on virtual time.
  */
 
-import type { Call, HistoryEvent, Key } from '../../checkers/history/history.ts'
+import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'

@@ -1,5 +1,5 @@
 /** The state that the interpreter keeps for each client thread. */
-import type { Call, HistoryEvent, OpType } from '../../checkers/history/history.ts'
+import type { Call, HistoryEvent, OpType } from '../../checkers/core/history/history.ts'
 import type { Client, Session } from '../plugin/client.ts'
 import type { NewEvent } from '../recorder.ts'
 

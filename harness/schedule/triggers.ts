@@ -2,7 +2,7 @@
  * Detects the events that episodes wait for, in the run's history and in the nodes' output. A wait counts only events
  * after its start. Handling a client operation costs one comparison, because there are thousands a second.
  */
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode, Schedule, Trigger } from '../../results/schedule.ts'
 import type { PrintedLine } from '../plugin/capabilities/logs.ts'

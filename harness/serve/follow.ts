@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { type RunRow, readRow } from '../../results/archive/row.ts'
 import { files } from '../../results/store.ts'
 import { wallTime } from '../clock.ts'

@@ -1,5 +1,5 @@
 /** What has happened in a running run so far, updated event by event. */
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { line } from '../../results/report/text.ts'
 

@@ -1,6 +1,6 @@
 /** For tests only: faults that take the time they are told to on a clock, and a recorder that keeps all. */
 import { z } from 'zod'
-import type { EventInput, HistoryEvent } from '../../checkers/history/history.ts'
+import type { EventInput, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { type Clock, seconds, sleep } from '../clock.ts'
 import type { Cluster } from '../plugin/cluster.ts'

@@ -1,6 +1,6 @@
 /** For tests of clients against a server of the test's own: a cluster of one node on loopback. */
 import type { AddressInfo, Server, Socket } from 'node:net'
-import type { Call } from '../../checkers/history/history.ts'
+import type { Call } from '../../checkers/core/history/history.ts'
 import type { Client, ClientContext } from '../plugin/client.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { OptionValues } from '../plugin/options.ts'

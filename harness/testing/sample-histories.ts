@@ -1,7 +1,7 @@
 /** For fuzz tests: short histories that together reach every checker and every model. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Checker } from '../../checkers/checker.ts'
+import type { Checker } from '../../checkers/core/checker.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { lines } from '../../checkers/testing/histories.ts'
 import { loadPlugIns } from '../catalog.ts'

@@ -1,5 +1,5 @@
 /** Runs a generator through the real interpreter on virtual time, with clients that a test describes. */
-import { type Call, History, type HistoryEvent } from '../../checkers/history/history.ts'
+import { type Call, History, type HistoryEvent } from '../../checkers/core/history/history.ts'
 import { milliseconds } from '../clock.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import type { Generator } from '../plugin/generator.ts'

@@ -1,7 +1,7 @@
 /** Reads from a container's command and variables how clients log in. */
 
 import { split } from 'shlex'
-import { ownValue } from '../../checkers/shared/maps.ts'
+import { ownValue } from '../../checkers/core/maps.ts'
 import { interpolate } from '../compose/interpolate.ts'
 import type { Target } from '../plugin/protocol.ts'
 

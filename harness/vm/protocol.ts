@@ -3,7 +3,7 @@
  * persistent memory in the machine. Unlike a socket it never makes the machine wait for the host, so it cannot change a run.
  */
 
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Disturbance } from '../../results/machine.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'

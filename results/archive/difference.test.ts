@@ -1,6 +1,6 @@
 import stringWidth from 'string-width'
 import { describe, expect, test } from 'vitest'
-import { History } from '../../checkers/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import { differenceText } from '../report/difference-text.ts'
 import { runsText } from '../report/runs-text.ts'
 import { sampleRun } from '../report/sample.test-helper.ts'

@@ -3,7 +3,7 @@
  * leader. Read from the history; printed by `schism show --json` and compared by `schism diff`.
  */
 import { z } from 'zod'
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import { readEpisodes, readSkippedEpisodes } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../defined.ts'
 import { measure } from '../report/measure.ts'

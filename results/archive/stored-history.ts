@@ -1,7 +1,7 @@
 /** The history of a stored run with its numbers; one that cannot be read is missing and stops nothing. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { History } from '../../checkers/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import { FormatError, readHistory, readHistoryFrom } from '../formats/read.ts'
 import { attempt, files, StoreError } from '../store.ts'
 import type { Side } from './difference.ts'

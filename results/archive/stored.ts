@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { Witness } from '../../checkers/linearizable/witness.ts'
+import type { Witness } from '../../checkers/strong-consistency/linearizable/witness.ts'
 import { readRun } from '../read-run.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { files, StoreError } from '../store.ts'

@@ -12,8 +12,8 @@ import {
   type History,
   HistoryBuilder,
   HistoryError,
-} from '../../checkers/history/history.ts'
-import { primitive } from '../../checkers/model.ts'
+} from '../../checkers/core/history/history.ts'
+import { primitive } from '../../checkers/core/model.ts'
 import { excerpt, type RawEvent, type ReadOptions, type Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { isPair, pairOf } from './jepsen.ts'

@@ -4,7 +4,7 @@
  * `{"#tag": value}`. One pass and no copy: a million events go through here, nearly all of keywords, short numbers and vectors.
  */
 
-import { canonical } from '../../checkers/model.ts'
+import { canonical } from '../../checkers/core/model.ts'
 import { fieldNames } from '../../checkers/shared/key-names.ts'
 import { makeConvertible } from './convertible.ts'
 import { parseNumber } from './edn-numbers.ts'

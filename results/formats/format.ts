@@ -2,7 +2,7 @@
  * What a format of histories is: it reads a source of bytes and gives events to a sink, each with the
  * line on which it begins. Errors are one line: file, place, what was found and what was expected.
  */
-import type { EventInput, Process } from '../../checkers/history/history.ts'
+import type { EventInput, Process } from '../../checkers/core/history/history.ts'
 import type { Source } from './source.ts'
 
 /** The names that `--format` takes. */

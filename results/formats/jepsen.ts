@@ -1,5 +1,5 @@
 /** Events as Jepsen and its relatives write them, whatever the notation: what may be missing, and what is said in other words than ours. */
-import type { Key, OpType, Process } from '../../checkers/history/history.ts'
+import type { Key, OpType, Process } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
 import { type RawEvent, short } from './format.ts'
 import { FormatError } from './format-error.ts'

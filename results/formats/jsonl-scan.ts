@@ -3,7 +3,7 @@
  * the bytes, and gives up on whatever is not as schism writes it: white space, escapes, objects, numbers
  * with a point. `JSON.parse` then reads the line.
  */
-import type { OpType } from '../../checkers/history/history.ts'
+import type { OpType } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
 import { byte, DEEPEST, EventDraft, EXACT, matchesAt, TextCache, UNKNOWN } from './scan.ts'
 

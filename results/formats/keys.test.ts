@@ -1,11 +1,11 @@
 /** Keys of maps and of histories may be any values: whether two are the same is compared with what was written. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
-import type { History } from '../../checkers/history/history.ts'
-import { linearizable } from '../../checkers/linearizable.ts'
-import { primitive } from '../../checkers/model.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
+import { primitive } from '../../checkers/core/model.ts'
 import register from '../../checkers/models/register.ts'
+import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
 import { readHistoryFrom } from './read.ts'
 
 const runs = { seed: 20261222, numRuns: Number(process.env.SCHISM_RUNS ?? 1000) }

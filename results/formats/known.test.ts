@@ -1,8 +1,8 @@
 /** Histories that other tools ship with their verdicts, word for word, judged as these tools judge them. */
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
-import { linearizable } from '../../checkers/linearizable.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
 import { configure } from '../../checkers/models/cas-register.ts'
+import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
 import { readHistoryFrom } from './read.ts'
 
 /** As Knossos and elle-cli judge: what failed did not happen, and tells nothing. */

@@ -2,10 +2,10 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { type Checker, unlimited } from '../../checkers/checker.ts'
-import { listAppend } from '../../checkers/list-append.ts'
-import { rwRegister } from '../../checkers/rw-register.ts'
+import { type Checker, unlimited } from '../../checkers/core/checker.ts'
 import { only } from '../../checkers/testing/histories.ts'
+import { listAppend } from '../../checkers/transactions/list-append.ts'
+import { rwRegister } from '../../checkers/transactions/rw-register.ts'
 import { readHistory } from './read.ts'
 
 const folder = join(import.meta.dirname, '../../corpus/histories/recorded/transactions')

@@ -2,10 +2,10 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
-import { levels } from '../../checkers/spectrum/levels.ts'
-import spectrum from '../../checkers/spectrum.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
 import { only } from '../../checkers/testing/histories.ts'
+import spectrum from '../../checkers/weak-consistency/spectrum/index.ts'
+import { levels } from '../../checkers/weak-consistency/spectrum/levels.ts'
 import { readHistory } from './read.ts'
 
 const folder = join(import.meta.dirname, '../../corpus/histories/recorded')

@@ -3,7 +3,7 @@
  * and the bytes that they look for. A scanner reads what it knows for certain and gives up on everything
  * else, which a slower reader then takes; so it never decides that something is wrong.
  */
-import type { EventInput, Key, OpType, Process } from '../../checkers/history/history.ts'
+import type { EventInput, Key, OpType, Process } from '../../checkers/core/history/history.ts'
 
 /** An event that is filled field by field, and again for the next one. */
 export class EventDraft {

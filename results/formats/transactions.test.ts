@@ -1,7 +1,7 @@
 /** Transactions in the notations of others are those of our own. */
 import { expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
-import { listAppend } from '../../checkers/list-append.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
+import { listAppend } from '../../checkers/transactions/list-append.ts'
 import { readHistoryFrom } from './read.ts'
 
 /** Elle's `paper-example.edn`: what TiDB did when it retried a transaction. It says neither `:f` nor `:process`. */

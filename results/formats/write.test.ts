@@ -5,7 +5,7 @@ import {
   History,
   HistoryError,
   UNEXPLAINED,
-} from '../../checkers/history/history.ts'
+} from '../../checkers/core/history/history.ts'
 import { runsOf } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from './read.ts'
 import { type WriterName, writers } from './write.ts'

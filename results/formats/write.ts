@@ -9,7 +9,7 @@ import {
   INVOKE,
   NEMESIS,
   NONE,
-} from '../../checkers/history/history.ts'
+} from '../../checkers/core/history/history.ts'
 import { fieldNames, keyNames } from '../../checkers/shared/key-names.ts'
 import { FormatError } from './format-error.ts'
 

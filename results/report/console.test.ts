@@ -1,6 +1,6 @@
 import chalk from 'chalk'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type EventInput, History } from '../../checkers/history/history.ts'
+import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { concludeWith } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'

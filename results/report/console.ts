@@ -5,7 +5,7 @@
  */
 import chalk from 'chalk'
 import { quote } from 'shlex'
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import { errorsOf } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'

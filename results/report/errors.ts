@@ -1,5 +1,5 @@
 /** Why operations failed or had no answer: errors that differ only in numbers, addresses or ids are one group. */
-import { FAIL, type History, INVOKE, NEMESIS, NONE } from '../../checkers/history/history.ts'
+import { FAIL, type History, INVOKE, NEMESIS, NONE } from '../../checkers/core/history/history.ts'
 import { line } from './text.ts'
 
 export interface ErrorGroup {

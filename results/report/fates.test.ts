@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
-import { type EventInput, History } from '../../checkers/history/history.ts'
-import { set } from '../../checkers/set.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
+import { type EventInput, History } from '../../checkers/core/history/history.ts'
+import { set } from '../../checkers/data-types/set/index.ts'
 import type { VerdictRecord } from '../run.ts'
 import { FATES, type FatePlot, fatePlot } from './fates.ts'
 

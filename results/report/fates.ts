@@ -1,17 +1,25 @@
 /**
  * What became of every element that was added to a set or broadcast. For sets, the checker's own record decides
- * (checkers/set/element-fates.ts). Elsewhere an element counts as kept if the last read of every replica has it, and
+ * (checkers/data-types/set/element-fates.ts). Elsewhere an element counts as kept if the last read of every replica has
+ * it, and
  * as lost only if a checker says so.
  */
-import { unlimited } from '../../checkers/checker.ts'
-import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/history/history.ts'
-import { NotInModel, type Primitive, primitive, show } from '../../checkers/model.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
+import {
+  FAIL,
+  type History,
+  INVOKE,
+  NEMESIS,
+  NONE,
+  OK,
+} from '../../checkers/core/history/history.ts'
+import { NotInModel, type Primitive, primitive, show } from '../../checkers/core/model.ts'
 import {
   NEVER,
   type ElementFates as SetFates,
   traceElements,
-} from '../../checkers/set/element-fates.ts'
-import { findFinalGaps } from '../../checkers/set/final-gaps.ts'
+} from '../../checkers/data-types/set/element-fates.ts'
+import { findFinalGaps } from '../../checkers/data-types/set/final-gaps.ts'
 import { Meter } from '../../checkers/shared/limits.ts'
 import { type KeyHistory, splitByKey } from '../../checkers/shared/split-by-key.ts'
 import { defined } from '../defined.ts'

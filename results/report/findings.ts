@@ -1,5 +1,5 @@
 /** What every report of a run is made of: the verdict, what clients measured, and what happened to the cluster. */
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { type Measures, measure } from './measure.ts'

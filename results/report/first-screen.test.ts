@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { History } from '../../checkers/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import { conclude, concludeWith, type ReasonCode, reasonCodes } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'

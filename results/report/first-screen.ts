@@ -3,7 +3,7 @@
  * that proves nothing says so first, with the reason and what to do about it, so that nobody takes it for a valid
  * one.
  */
-import type { Stats } from '../../checkers/checker.ts'
+import type { Stats } from '../../checkers/core/checker.ts'
 import { errorsOf, outcomeOfReason } from '../outcome.ts'
 import type { Placement } from '../run.ts'
 import { adviceFor } from './advice.ts'

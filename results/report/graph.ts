@@ -2,7 +2,7 @@
  * A proof whose order contradicts itself, as a graph: the operations of the cycle, and an edge for each "must come
  * before" with its reason. Edges that only support those of the cycle are listed, not drawn.
  */
-import type { Edge } from '../../checkers/checker.ts'
+import type { Edge } from '../../checkers/core/checker.ts'
 import { drawnEdges } from './drawing.ts'
 import type { Proof } from './proof.ts'
 

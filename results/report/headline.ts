@@ -2,7 +2,7 @@
  * The verdict in one sentence: what the system violated, and what its vendor promises. Common anomalies have a
  * sentence of their own; any other is named as the literature names it, with the checker's summary.
  */
-import { ownValue } from '../../checkers/shared/maps.ts'
+import { ownValue } from '../../checkers/core/maps.ts'
 import { hasReason } from '../outcome.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
 import { type Findings, knowsFaults, neverStarted, subject } from './findings.ts'

@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { History } from '../../checkers/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import { htmlReport } from './html.ts'
 import type { PageInput } from './page-data.ts'
 import { sampleRun } from './sample.test-helper.ts'

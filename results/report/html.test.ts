@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { History } from '../../checkers/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import { drawing } from './drawing.ts'
 import { embedded, htmlReport } from './html.ts'
 import { type PageInput, pageData } from './page-data.ts'

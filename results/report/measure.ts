@@ -3,7 +3,14 @@
  * that of a timed-out operation is the timeout, and that of a failed one says nothing about the work.
  */
 
-import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/history/history.ts'
+import {
+  FAIL,
+  type History,
+  INVOKE,
+  NEMESIS,
+  NONE,
+  OK,
+} from '../../checkers/core/history/history.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
 import { findQuantile } from '../../checkers/shared/quantiles.ts'
 import type { VerdictRecord } from '../run.ts'

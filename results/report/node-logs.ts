@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import { readEnd } from '../read-end.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { attempt } from '../store.ts'

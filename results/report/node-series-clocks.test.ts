@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { History } from '../../checkers/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { clockOffsets } from './node-series.ts'
 

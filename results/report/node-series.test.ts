@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type EventInput, History } from '../../checkers/history/history.ts'
+import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import type { VerdictRecord } from '../run.ts'
 import { convergence } from './node-series.ts'
 

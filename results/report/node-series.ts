@@ -3,7 +3,7 @@
  * clocks were, and how many elements the reads of each replica showed.
  */
 
-import { type History, NEMESIS, OK } from '../../checkers/history/history.ts'
+import { type History, NEMESIS, OK } from '../../checkers/core/history/history.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
 import { findRest } from '../../checkers/shared/quiescence.ts'
 import type { VerdictRecord } from '../run.ts'

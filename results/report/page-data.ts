@@ -2,8 +2,8 @@
  * All that the page shows except the history itself. Texts are ready to read and bounded, so the page decides nothing
  * about runs and stays small however large the run is.
  */
-import type { History } from '../../checkers/history/history.ts'
-import type { LongestPrefix } from '../../checkers/linearizable/longest-prefix.ts'
+import type { History } from '../../checkers/core/history/history.ts'
+import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
 import { type BranchesRecord, describeBranches } from '../machine.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { groupErrors } from './errors.ts'

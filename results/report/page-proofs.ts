@@ -3,7 +3,7 @@
  * sessions that it is about, and the faults around it; then the longest order of the operations, and the consistency
  * levels.
  */
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
 import { drawing } from './drawing.ts'
 import { graph } from './graph.ts'

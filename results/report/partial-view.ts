@@ -2,8 +2,8 @@
  * The longest order of a key's operations that a checker found: the last operations with the state after each, the
  * operation that cannot follow, and the others that had begun by then.
  */
-import type { History } from '../../checkers/history/history.ts'
-import type { LongestPrefix } from '../../checkers/linearizable/longest-prefix.ts'
+import type { History } from '../../checkers/core/history/history.ts'
+import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
 import { type OperationView, operationAt, operationView } from './proof.ts'
 import { line } from './text.ts'
 

@@ -2,7 +2,7 @@
  * The faults and changes of leader between the first and the last operation of a proof, in the words that every
  * report uses: console, page, JUnit, Markdown summary and annotations.
  */
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { findingsOf } from './findings.ts'
 import { headline } from './headline.ts'

@@ -2,7 +2,7 @@
  * The operations that prove an anomaly, found by the `index` values that the checker named, with the faults and
  * changes of leader around them: what a person needs to verify the claim by hand.
  */
-import type { History, Operation } from '../../checkers/history/history.ts'
+import type { History, Operation } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly } from '../run.ts'
 import { lowerBound } from './numbers.ts'
 import type { RunEvents } from './run-events.ts'

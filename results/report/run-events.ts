@@ -2,7 +2,7 @@
  * What happened to the cluster during a run, read from the history's fault ledger: faults, changes of leader, phases.
  * A history may come from another tool, so fields of the wrong type count as absent.
  */
-import type { History } from '../../checkers/history/history.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import {
   type Episode,
   type Json,

@@ -3,7 +3,11 @@
  * a rate, partitions that cut off the leader, fail-overs, time-outs, and what went wrong by then.
  */
 
-import { type EventInput, type History, HistoryBuilder } from '../../checkers/history/history.ts'
+import {
+  type EventInput,
+  type History,
+  HistoryBuilder,
+} from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
 import { parameterValues } from '../run-parameters.ts'

@@ -2,7 +2,7 @@
  * The sessions in a proof that violates a session guarantee (read your writes, monotonic reads and writes, writes
  * follow reads): for each process, its own operations in their order, those of the proof among them.
  */
-import { type History, INVOKE } from '../../checkers/history/history.ts'
+import { type History, INVOKE } from '../../checkers/core/history/history.ts'
 import { operationView, type Proof } from './proof.ts'
 
 const SESSIONS_MAX = 4

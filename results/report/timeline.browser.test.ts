@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type EventInput, History, HistoryBuilder } from '../../checkers/history/history.ts'
+import { type EventInput, History, HistoryBuilder } from '../../checkers/core/history/history.ts'
 import { htmlReport } from './html.ts'
 import { sampleRun } from './sample.test-helper.ts'
 import { reportBrowser } from './testing/browser.ts'

@@ -1,9 +1,9 @@
 /** What docs/reference-systems.md says about ZooKeeper, GFS and the systems after them. Their seeded bugs are in corpus/findings/. */
 import { expect, test } from 'vitest'
-import { unlimited } from '../../checkers/checker.ts'
-import { fileContentsWith } from '../../checkers/file-contents.ts'
-import readYourWrites from '../../checkers/read-your-writes.ts'
+import { unlimited } from '../../checkers/core/checker.ts'
+import { fileContentsWith } from '../../checkers/data-types/file-contents.ts'
 import { typesOf } from '../../checkers/testing/verdicts.ts'
+import readYourWrites from '../../checkers/weak-consistency/read-your-writes.ts'
 import type { OptionTexts, PlannedEpisode } from '../../harness/index.ts'
 import { complaints, drawRun, playRun, targetsOf } from '../../harness/testing/trials.ts'
 

@@ -1,14 +1,15 @@
 /**
  * Conflict-free replicated data types: counters, sets, registers and a map, a few objects of each, changed and read at all
  * replicas. Every update has an id, and a read tells which updates its replica had and what they came to; so each read is
- * judged by what its type makes of exactly these updates (`strong-eventual`, with `checkers/strong-eventual/crdts.ts`).
+ * judged by what its type makes of exactly these updates (`strong-eventual`, with
+ * `checkers/weak-consistency/strong-eventual/crdts.ts`).
  * When faults are healed and replicas have had time, every thread reads everything: is any update missing?
  */
 
-import { appendTo } from '../../checkers/shared/maps.ts'
-import { stats } from '../../checkers/stats.ts'
-import { crdts } from '../../checkers/strong-eventual/crdts.ts'
-import { strongEventualWith } from '../../checkers/strong-eventual.ts'
+import { appendTo } from '../../checkers/core/maps.ts'
+import { stats } from '../../checkers/run/stats.ts'
+import { crdts } from '../../checkers/weak-consistency/strong-eventual/crdts.ts'
+import { strongEventualWith } from '../../checkers/weak-consistency/strong-eventual/index.ts'
 import {
   iterateRandomly,
   later,

@@ -1,6 +1,6 @@
 /** Judges the objects of one type alone: faults and phases, and the operations on keys of that type. */
 
-import { type Call, History } from '../../checkers/history/history.ts'
+import { type Call, History } from '../../checkers/core/history/history.ts'
 import type { Checker } from '../../harness/index.ts'
 
 export const onType =

@@ -1,7 +1,7 @@
 /** A node answers with what it was sent. */
 import { z } from 'zod'
+import { stats } from '../../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
-import { stats } from '../../checkers/stats.ts'
 import { iterate } from '../../harness/generators/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import { anyValue, defineProgramWorkload, openWith, promise } from './shared.ts'

@@ -1,6 +1,6 @@
 /** A grow-only set that converges. Half of the operations are reads, which measure when an element is on all nodes. */
 import { z } from 'zod'
-import { stats } from '../../checkers/stats.ts'
+import { stats } from '../../checkers/run/stats.ts'
 import { iterateRandomly, milliseconds, stream, timeLimit } from '../../harness/generators/index.ts'
 import type { OpenClient, SetCall } from '../../harness/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'

@@ -3,7 +3,7 @@
  * assignment, but chooses by itself where to go on.
  */
 import { z } from 'zod'
-import type { Operation } from '../../checkers/history/history.ts'
+import type { Operation } from '../../checkers/core/history/history.ts'
 import type { Checker, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
 import log, { logOptions } from '../log.ts'
 import {

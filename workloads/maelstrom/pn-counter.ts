@@ -1,7 +1,7 @@
 /** A counter that converges: the last read of each node is the sum of all acknowledged adds and of some uncertain ones. */
 import { z } from 'zod'
-import { counterWith } from '../../checkers/counter.ts'
-import { stats } from '../../checkers/stats.ts'
+import { counterWith } from '../../checkers/data-types/counter/index.ts'
+import { stats } from '../../checkers/run/stats.ts'
 import {
   iterateRandomly,
   later,

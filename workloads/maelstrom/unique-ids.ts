@@ -1,7 +1,7 @@
 /** Nodes generate ids of any type. */
 import { z } from 'zod'
-import { stats } from '../../checkers/stats.ts'
-import { uniqueIds } from '../../checkers/unique-ids.ts'
+import { uniqueIds } from '../../checkers/data-types/unique-ids.ts'
+import { stats } from '../../checkers/run/stats.ts'
 import { repeat } from '../../harness/generators/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import { anyValue, defineProgramWorkload, openWith, promise } from './shared.ts'

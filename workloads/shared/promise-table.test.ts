@@ -1,7 +1,7 @@
 /** Every workload under every promise that it accepts, against stores that keep exactly one promise. */
 import { describe, expect, test } from 'vitest'
-import { unlimited, type Verdict, worst } from '../../checkers/checker.ts'
-import { History, type HistoryEvent } from '../../checkers/history/history.ts'
+import { unlimited, type Verdict, worst } from '../../checkers/core/checker.ts'
+import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
 import {
   type ConsistencyModel,
   consistencyModels,

@@ -1,6 +1,6 @@
 /** How the workloads of grow-only sets judge a level of `promiseTable.set`, and how they read the set in the end. */
-import { type OrderRule, orderRules } from '../../checkers/set/order.ts'
-import { setWith } from '../../checkers/set.ts'
+import { setWith } from '../../checkers/data-types/set/index.ts'
+import { type OrderRule, orderRules } from '../../checkers/data-types/set/order.ts'
 import { milliseconds, unordered, untilAgreed } from '../../harness/generators/index.ts'
 import type { Checker, Generator, Plan, SetCall } from '../../harness/index.ts'
 import type { promiseTable } from './promise-table.ts'

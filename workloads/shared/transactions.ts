@@ -1,7 +1,7 @@
 /** How a workload that provokes one anomaly of transactions judges a promise. */
-import { listAppend } from '../../checkers/list-append.ts'
-import { rwRegister } from '../../checkers/rw-register.ts'
 import { findIsolationLevel } from '../../checkers/shared/promises.ts'
+import { listAppend } from '../../checkers/transactions/list-append.ts'
+import { rwRegister } from '../../checkers/transactions/rw-register.ts'
 import type { Checker } from '../../harness/index.ts'
 
 const generalCheckers = { 'list-append': listAppend, 'rw-register': rwRegister }

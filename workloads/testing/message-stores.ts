@@ -1,5 +1,5 @@
 /** For tests: queues, outboxes, files and watches that deliver late, twice or not at all. */
-import type { Mutation } from '../../checkers/file-contents.ts'
+import type { Mutation } from '../../checkers/data-types/file-contents.ts'
 import { DefiniteError } from '../../harness/index.ts'
 import { LAG_MS, type Store, type Stores, toStore } from './store.ts'
 import { type Mistake, WatchServer } from './watch-server.ts'

@@ -2,7 +2,7 @@
  * The end of a run. Every thread opens a watch from the first revision on. When all watches are open, every thread writes once
  * and follows its watch until it has reported these last writes, or until the time is over.
  */
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step, WatchCall } from '../../harness/index.ts'
 import { openWatch, PAUSE_NS, positionAfter, type WatchHabits } from './watcher.ts'
 

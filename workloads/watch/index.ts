@@ -7,8 +7,8 @@
  * must also return what was reported before.
  */
 
-import { stats } from '../../checkers/stats.ts'
-import { type WatchPromise, watchWith } from '../../checkers/watch.ts'
+import { type WatchPromise, watchWith } from '../../checkers/data-types/watch/index.ts'
+import { stats } from '../../checkers/run/stats.ts'
 import { milliseconds, reserve, stream } from '../../harness/generators/index.ts'
 import { defineWorkload } from '../../harness/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'

@@ -1,7 +1,7 @@
 /** The workload against a watch server in memory: a correct one passes, and each mistake of a real system is found. */
 
 import { describe, expect, test } from 'vitest'
-import { unlimited, type Verdict } from '../../checkers/checker.ts'
+import { unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { seconds } from '../../harness/clock.ts'
 import { phases, stagger, stream, timeLimit } from '../../harness/generators/index.ts'
 import type { OptionValues } from '../../harness/index.ts'

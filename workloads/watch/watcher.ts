@@ -3,7 +3,7 @@
  * on from the next revision, or starts over from the first one. When the system has discarded that one, it goes on from the
  * first one that is left, or from a read.
  */
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { Draws, milliseconds, type Stream } from '../../harness/generators/index.ts'
 import type { Context, Generator, Step, WatchCall, WatchValue } from '../../harness/index.ts'
 

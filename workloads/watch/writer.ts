@@ -1,5 +1,5 @@
 /** The threads that write: small transactions, and now and then the compaction of the history before a delete. */
-import type { HistoryEvent } from '../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { Draws, type Stream } from '../../harness/generators/index.ts'
 import type { Context, Generator, Step, WatchCall, WatchedChange } from '../../harness/index.ts'
 

@@ -6,7 +6,7 @@
 import { randomInt, randomUUID } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Call, Key } from '../../../checkers/history/history.ts'
+import type { Call, Key } from '../../../checkers/core/history/history.ts'
 import { monotonicMs, realClock, wallTime } from '../../clock.ts'
 import { DefiniteError, messageOf, Refused, UsageError } from '../../errors.ts'
 import { Journal } from '../../node/journal.ts'

@@ -7,7 +7,7 @@
  * afterwards.
  */
 import { randomBytes } from 'node:crypto'
-import type { HistoryEvent } from '../../../checkers/history/history.ts'
+import type { HistoryEvent } from '../../../checkers/core/history/history.ts'
 import type { FaultRecord } from '../../../checkers/shared/fault-events.ts'
 import type { ExecutedEpisode } from '../../../results/schedule.ts'
 import { type Catalog, find } from '../../catalog.ts'

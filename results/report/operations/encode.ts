@@ -9,7 +9,7 @@ import {
   type History,
   INVOKE,
   NEMESIS,
-} from '../../../checkers/history/history.ts'
+} from '../../../checkers/core/history/history.ts'
 import { packColumns } from './byte-planes.ts'
 import {
   FAIL,

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type EventInput, History } from '../../../checkers/history/history.ts'
+import { type EventInput, History } from '../../../checkers/core/history/history.ts'
 import { attachmentBlocks } from '../attachments.ts'
 import { inflate } from '../page/data/inflate.ts'
 import { sampleRun } from '../sample.test-helper.ts'

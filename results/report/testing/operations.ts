@@ -1,5 +1,5 @@
 /** The operations of a history as the page has them, written to a report's blocks and read again. */
-import type { History } from '../../../checkers/history/history.ts'
+import type { History } from '../../../checkers/core/history/history.ts'
 import { decodeOperations } from '../operations/decode.ts'
 import { operationBlocks } from '../operations/encode.ts'
 import { Operations } from '../operations/operations.ts'

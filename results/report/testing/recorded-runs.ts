@@ -4,9 +4,9 @@
  * again from the command that stands in the README beside them.
  */
 import { join } from 'node:path'
-import { availability } from '../../../checkers/availability.ts'
-import { type Checker, unlimited } from '../../../checkers/checker.ts'
-import type { History } from '../../../checkers/history/history.ts'
+import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
+import type { History } from '../../../checkers/core/history/history.ts'
+import { availability } from '../../../checkers/run/availability.ts'
 import { loadCatalog, loadPlugIn } from '../../../harness/catalog.ts'
 import { explainViolation } from '../../../harness/judge/explanation.ts'
 import { findNotesIn } from '../../../harness/judge/node-logs.ts'

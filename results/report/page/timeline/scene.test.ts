@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { History } from '../../../../checkers/history/history.ts'
+import { History } from '../../../../checkers/core/history/history.ts'
 import { pageData } from '../../page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
 import { operationsOf } from '../../testing/operations.ts'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type EventInput, History } from '../../../../checkers/history/history.ts'
+import { type EventInput, History } from '../../../../checkers/core/history/history.ts'
 import { findTexts, type Operations } from '../../operations/operations.ts'
 import { operationsOf } from '../../testing/operations.ts'
 import { digitsFor, ticks } from './axis.ts'

@@ -1,0 +1,164 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { unlimited } from '../../core/checker.ts'
+import { History } from '../../core/history/history.ts'
+import { banks, falsified } from '../../testing/banks.ts'
+import { lines } from '../../testing/histories.ts'
+import { typesOf } from '../../testing/verdicts.ts'
+import { bank, bankWith } from './index.ts'
+
+const numRuns = Number(process.env.SCHISM_RUNS ?? 1000)
+
+const opened = ['0 invoke open {"a":10,"b":10}', '0 ok open {"a":10,"b":10}']
+const reading = (...values: readonly string[]) =>
+  lines(...opened, ...values.flatMap((value) => ['1 invoke read', `1 ok read ${value}`]))
+
+describe('a bank', () => {
+  test('whose reads show the same total is fine', () => {
+    const verdict = bank(reading('{"a":10,"b":10}', '{"a":4,"b":16}'), unlimited)
+    expect(verdict).toEqual({ valid: true, stats: { reads: 2, total: 20 } })
+  })
+
+  test.each([
+    ['wrong-total', '{"a":4,"b":10}'],
+    ['negative-value', '{"a":-1,"b":21}'],
+  ])('%s', (type, value) => {
+    expect(typesOf(bank(reading(value), unlimited))).toEqual([type])
+  })
+
+  test('may be allowed to show the state before it was opened, but not in the end', () => {
+    const check = bankWith({}, { staleReads: true })
+    expect(check(reading('{}', '{"a":4,"b":16}'), unlimited).valid).toBe(true)
+    expect(typesOf(check(reading('{"a":4,"b":16}', '{}'), unlimited))).toContain('missing-account')
+  })
+
+  test('may be allowed to be overdrawn', () => {
+    const history = reading('{"a":-1,"b":21}')
+    expect(bankWith({ negative: 'allowed' })(history, unlimited).valid).toBe(true)
+  })
+
+  test('without a balance, or with an account that nobody opened', () => {
+    expect(typesOf(bank(reading('{"a":20,"b":null}'), unlimited))).toEqual(['nil-balance'])
+    expect(typesOf(bank(reading('{"a":10,"b":4,"c":6}'), unlimited))).toEqual(['unexpected-key'])
+  })
+
+  test('shows the worst read and says how many there are', () => {
+    const verdict = bank(reading('{"a":9,"b":10}', '{"a":1,"b":10}', '{"a":10,"b":10}'), unlimited)
+    expect(verdict).toMatchObject({
+      anomalies: [
+        {
+          ops: [4],
+          summary:
+            'the read of process 1 (operation 4, event 4) shows a total of 11 where it must be 20: ' +
+            'the worst of 2 such reads among 3',
+        },
+      ],
+      stats: { 'wrong-total': 2 },
+    })
+  })
+
+  test('that nobody opened has the total that most reads show', () => {
+    const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
+    const history = lines(
+      ...read('{"0":5,"1":6}'),
+      ...read('{"0":4,"1":6}'),
+      ...read('{"0":5,"1":5}'),
+    )
+    expect(bank(history, unlimited)).toMatchObject({
+      anomalies: [{ type: 'wrong-total', ops: [0] }],
+      stats: { total: 10 },
+    })
+  })
+
+  test('that certainly was not opened so is not held against it', () => {
+    const history = lines(
+      '0 invoke open {"a":1}',
+      '0 fail open',
+      '1 invoke read',
+      '1 ok read {"a":5}',
+    )
+    expect(bank(history, unlimited)).toMatchObject({ valid: true, stats: { total: 5 } })
+  })
+
+  test('shows the first of several reads that are equally wrong', () => {
+    const verdict = bank(reading('{"a":9,"b":10}', '{"a":10,"b":9}'), unlimited)
+    expect(verdict).toMatchObject({ anomalies: [{ ops: [2] }] })
+  })
+
+  test('cannot be judged without reads, or by operations that it has not', () => {
+    expect(bank(lines(...opened), unlimited)).toMatchObject({ reason: 'no read completed' })
+    expect(bank(lines('0 invoke push'), unlimited)).toMatchObject({
+      reason: expect.stringContaining('f "push": expected "read", "transfer" or "open"'),
+    })
+    expect(bank(lines('0 invoke read', '0 ok read "rich"'), unlimited)).toMatchObject({
+      reason: expect.stringContaining('value "rich": expected balances by account'),
+    })
+  })
+
+  test('shows accounts as a list where they are numbered, and fractions are added up as rounded', () => {
+    const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
+    expect(
+      bank(lines(...read('[5,5]'), ...read('[4,5]'), ...read('[4,6]')), unlimited),
+    ).toMatchObject({ anomalies: [{ type: 'wrong-total', ops: [2] }] })
+    const fractions = lines(...read('{"a":0.3,"b":0.3}'), ...read('{"a":0.1,"b":0.2,"c":0.3}'))
+    expect(bank(fractions, unlimited).valid).toBe(true)
+  })
+
+  describe('whose accounts are opened in the history', () => {
+    const open = '0 invoke open {"a":5,"b":5}'
+    const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
+
+    test.each(['null', '{}', '{"a":null,"b":null}', '{"a":5}'])('may show %s before', (value) => {
+      const before = lines(open, ...read(value), '0 ok open', ...read('{"a":5,"b":5}'))
+      expect(bank(before, unlimited).valid).toBe(true)
+    })
+
+    test.each([
+      ['null', ['missing-account', 'wrong-total']],
+      ['{"b":10}', ['missing-account']],
+      ['{"a":null,"b":10}', ['nil-balance']],
+    ])('may not show %s afterwards', (value, types) => {
+      const after = bank(lines(open, '0 ok open', ...read(value)), unlimited)
+      expect(typesOf(after)).toEqual(types)
+      const seen = lines(open, ...read('{"a":5,"b":5}'), ...read(value))
+      expect(typesOf(bank(seen, unlimited))).toEqual(types)
+    })
+
+    test('may get more by transfers, and by opening them one by one', () => {
+      const transfer = (type: string) => `2 ${type} transfer {"from":"a","to":"c","amount":2}`
+      const more = ['2 invoke open {"d":4}', '2 ok open']
+      const history = (...text: readonly string[]) => lines(open, '0 ok open', ...text)
+      const shown = read('{"a":3,"b":5,"c":2}')
+      expect(bank(history(transfer('invoke'), ...shown), unlimited).valid).toBe(true)
+      expect(typesOf(bank(history(...shown, transfer('invoke')), unlimited))).toEqual([
+        'unexpected-key',
+      ])
+      const both = history(...read('{"a":5,"b":5}'), ...more, ...read('{"a":5,"b":5,"d":4}'))
+      expect(bank(both, unlimited).valid).toBe(true)
+    })
+  })
+
+  test('that does everything right is valid with several keys, and no changed balance escapes', () => {
+    const change = fc.record({
+      key: fc.constantFrom('x', 'y'),
+      nth: fc.nat(9),
+      by: fc.constantFrom(-2, -1, 1, 2),
+    })
+    fc.assert(
+      fc.property(banks, change, (events, change) => {
+        expect(bank(History.from(events), unlimited).valid).not.toBe(false)
+        const changed = falsified(events, change)
+        const isOpened = events.some(
+          ({ f, type, key }) => f === 'open' && type === 'ok' && key === change.key,
+        )
+        const isChanged = changed.some((event, at) => event !== events[at])
+        if (!isOpened || !isChanged) return
+        const verdict = bank(History.from(changed), unlimited)
+        expect(verdict.valid === false && verdict.anomalies[0].summary).toMatch(
+          `key ${change.key}: the read`,
+        )
+      }),
+      { numRuns },
+    )
+  })
+})

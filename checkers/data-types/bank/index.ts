@@ -1,0 +1,191 @@
+/**
+ * Accounts between which money is moved: `open` names the accounts and their balances, `transfer` moves an
+ * amount, also to a new account, and `read` returns all balances. As Jepsen's `bank`, where accounts and their
+ * total are options.
+ *
+ * - `missing-account`: a read lacks an account whose `open` was acknowledged, or that another read returned,
+ *   before it began.
+ * - `nil-balance`: an account has no balance.
+ * - `unexpected-key`: a read returned an account that was neither opened nor sent money to.
+ * - `wrong-total`: the balances do not add up to those with which the accounts were opened.
+ * - `negative-value`: a balance is below zero, unless that is allowed.
+ *
+ * In a history without `open` the total is the option, or the one that most reads show, and accounts without
+ * money may disappear. O(reads · accounts).
+ */
+import type { Anomaly, Checker, CheckerPlugin } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import { type Chosen, defineOptions } from '../../shared/checker-options.ts'
+import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
+import { abbreviateList, pluralize } from '../../shared/format.ts'
+import { type Accounts, type Read, readAccounts, sum } from './accounts.ts'
+
+const options = {
+  negative: {
+    type: 'choice',
+    summary: 'whether balances may be negative',
+    choices: ['refused', 'allowed'],
+    default: 'refused',
+  },
+  total: {
+    type: 'integer',
+    summary:
+      'expected total of all balances, if the history does not show how accounts were opened',
+    min: Number.MIN_SAFE_INTEGER,
+    max: Number.MAX_SAFE_INTEGER,
+    usually: 'the most frequent total',
+  },
+} as const
+
+/** What a weak isolation level allows. */
+export interface Allowed {
+  /** A read may show the state before the accounts were opened, if a later one shows them. */
+  readonly staleReads?: boolean
+  /** Lost updates and read skew may change the total, and overdraw an account. */
+  readonly wrongTotals?: boolean
+}
+
+export const bankWith = (
+  { negative, total }: Chosen<typeof options>,
+  allowed: Allowed = {},
+): Checker =>
+  definePerKeyChecker('bank', (history, meter) => {
+    const accounts = readAccounts(history, meter)
+    const { opened } = accounts
+    const reads = allowed.staleReads ? withoutEarlyStates(accounts, allowed) : accounts.reads
+    const summed = allowed.wrongTotals ? [] : reads
+    const isOpened = opened.size > 0
+    const all = isOpened
+      ? sum([...opened.values()].map(({ balance }) => balance))
+      : (total ?? findUsualTotal(reads))
+    const expected = (read: Read): number => (isOpened ? sumOpeningBalances(accounts, read) : all!)
+    const wrong = {
+      'unexpected-key': reads.flatMap((read) => findUnexpectedAccounts(accounts, read)),
+      'missing-account': reads.flatMap((read) => findMissingAccounts(accounts, read)),
+      'nil-balance': reads.flatMap((read) => findNilBalances(accounts, read)),
+      'wrong-total': summed.flatMap((read) => findWrongTotal(read, expected(read))),
+      'negative-value': negative === 'allowed' ? [] : summed.flatMap(findNegativeBalances),
+    }
+    const anomalies = Object.entries(wrong).map(([type, some]) =>
+      formatWorstRead(history, type, some, reads.length),
+    )
+    const counts = Object.entries(wrong).map(([type, some]) => [type, some.length] as const)
+    const stats = {
+      reads: reads.length,
+      ...(all === undefined ? {} : { total: all }),
+      ...Object.fromEntries(counts.filter(([, found]) => found > 0)),
+    }
+    return makeVerdict(anomalies, [], stats, reads.length === 0 ? 'no read completed' : undefined)
+  })
+
+export const bank: Checker = bankWith({})
+
+export default {
+  summary: 'transfers between accounts: every read must show the same total',
+  check: bank,
+  configurable: defineOptions(options, (chosen) => bankWith(chosen)),
+} satisfies CheckerPlugin
+
+/** A read that is wrong, the words for it, and how wrong it is. */
+interface WrongRead {
+  readonly read: Read
+  readonly words: string
+  readonly badness: number
+}
+
+/** Leaves out the reads that lack the accounts although a later read shows them. Read skew may show only some. */
+const withoutEarlyStates = (
+  { reads, opened }: Accounts,
+  { wrongTotals }: Allowed,
+): readonly Read[] => {
+  const needed = wrongTotals ? opened.size : 1
+  const showsAccounts = ({ balances }: Read): boolean =>
+    [...balances.values()].filter((balance) => balance !== null).length >= needed
+  const last = reads.findLastIndex(showsAccounts)
+  return reads.filter((read, at) => at > last || showsAccounts(read))
+}
+
+/** The total that most reads show, of several the one that was shown first. */
+const findUsualTotal = (reads: readonly Read[]): number | undefined => {
+  const shown = new Map<number, number>()
+  for (const { total } of reads) shown.set(total, (shown.get(total) ?? 0) + 1)
+  return [...shown].reduce<readonly [number, number] | undefined>(
+    (best, one) => (best === undefined || one[1] > best[1] ? one : best),
+    undefined,
+  )?.[0]
+}
+
+/** What the accounts that were there for a read were opened with. */
+const sumOpeningBalances = ({ opened }: Accounts, { position, balances }: Read): number => {
+  let total = 0
+  for (const [name, { balance, known }] of opened)
+    if (known < position || (balances.get(name) ?? null) !== null) total += balance
+  return total
+}
+
+const findUnexpectedAccounts = (
+  { opened, credited }: Accounts,
+  read: Read,
+): readonly WrongRead[] => {
+  if (opened.size === 0) return []
+  const names = [...read.balances].flatMap(([name, balance]) => {
+    const from = Math.min(opened.get(name)?.from ?? read.end, credited.get(name) ?? read.end)
+    return balance !== null && from === read.end ? [name] : []
+  })
+  const words = `shows ${pluralize(names.length, 'account')} that nobody had opened: ${abbreviateList(names)}`
+  return names.length === 0 ? [] : [{ read, words, badness: names.length }]
+}
+
+const findMissingAccounts = ({ opened }: Accounts, read: Read): readonly WrongRead[] => {
+  const names = [...opened].flatMap(([name, { known }]) =>
+    known < read.position && !read.balances.has(name) ? [name] : [],
+  )
+  const words = `lacks ${pluralize(names.length, 'account')} that had been opened: ${abbreviateList(names)}`
+  return names.length === 0 ? [] : [{ read, words, badness: names.length }]
+}
+
+const findNilBalances = ({ opened }: Accounts, read: Read): readonly WrongRead[] => {
+  const names = [...read.balances].flatMap(([name, balance]) => {
+    const isThere = opened.size === 0 || (opened.get(name)?.known ?? read.end) < read.position
+    return balance === null && isThere ? [name] : []
+  })
+  const words = `shows no balance of ${abbreviateList(names)}`
+  return names.length === 0 ? [] : [{ read, words, badness: names.length }]
+}
+
+const findWrongTotal = (read: Read, total: number): readonly WrongRead[] => {
+  const difference = Math.abs(read.total - total)
+  // Sums of fractions are rounded, each addition by half a unit in the last place at most.
+  const largest = sum([...read.balances.values()].map((balance) => Math.abs(balance ?? 0)))
+  if (difference <= largest * read.balances.size * Number.EPSILON) return []
+  const words = `shows a total of ${read.total} where it must be ${total}`
+  return [{ read, words, badness: difference }]
+}
+
+const findNegativeBalances = (read: Read): readonly WrongRead[] => {
+  const below = [...read.balances].filter(([, balance]) => balance !== null && balance < 0)
+  const words = `shows ${below.map(([name, balance]) => `${balance} on ${name}`).join(', ')}`
+  const badness = below.reduce((worst, [, balance]) => worst - balance!, 0)
+  return below.length === 0 ? [] : [{ read, words, badness }]
+}
+
+/** The worst of the reads that are wrong in one way; of several the first. */
+const formatWorstRead = (
+  history: History,
+  type: string,
+  all: readonly WrongRead[],
+  reads: number,
+): Anomaly | undefined => {
+  const [first, ...others] = all
+  if (first === undefined) return undefined
+  const worst = others.reduce((best, one) => (one.badness > best.badness ? one : best), first)
+  const { position } = worst.read
+  const index = history.columns.index[position]!
+  return {
+    type,
+    summary:
+      `the read of process ${history.columns.process[position]} (operation ${index}, ${history.moment(position)}) ` +
+      `${worst.words}: the worst of ${pluralize(all.length, 'such read')} among ${reads}`,
+    ops: [index],
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * Describes each type of anomaly of a channel in one sentence, with the fewest operations that prove it for one
+ * message.
+ */
+import type { Anomaly } from '../../core/checker.ts'
+import { show } from '../../core/model.ts'
+import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
+import type { Missing } from './agreement.ts'
+import type { Channel, Log } from './channel.ts'
+import type { OutOfOrder } from './order.ts'
+import type { Shown } from './reads.ts'
+
+export class AnomalyFormatter {
+  constructor(private readonly channel: Channel) {}
+
+  formatDuplicated(found: readonly Shown[]): Anomaly | undefined {
+    const [example] = found
+    if (example === undefined) return undefined
+    const { message, read } = example
+    const summary =
+      `${pluralize(found.length, 'message')} delivered more than once: ${this.list(found)}; ` +
+      `${this.reading(read)} found ${this.name(message)} more than once`
+    return this.anomaly('duplicated', summary, found, [this.sent(message), read.start])
+  }
+
+  formatPhantom(found: readonly Shown[]): Anomaly | undefined {
+    const [example] = found
+    if (example === undefined) return undefined
+    const { message, read } = example
+    const summary =
+      `${pluralize(found.length, 'message')} delivered that could not be there: ${this.list(found)}; ` +
+      `${this.reading(read)} found ${this.name(message)}, which had not been broadcast by then`
+    return this.anomaly('phantom', summary, found, [read.start])
+  }
+
+  formatLost(found: readonly Missing[]): Anomaly | undefined {
+    const [example] = found
+    if (example === undefined) return undefined
+    const { message, lacking } = example
+    const { history, acks, acknowledged } = this.channel
+    const summary =
+      `${found.length} of ${pluralize(acknowledged, 'acknowledged message')} lost: ${this.list(found)}; ` +
+      `the broadcast of ${this.name(message)} was acknowledged at ${history.moment(acks[message]!)}, and ` +
+      `${this.reading(lacking)} did not find it, nor is it anywhere else in the end`
+    return this.anomaly('lost', summary, found, [this.sent(message), lacking.start])
+  }
+
+  formatDisagreement(found: readonly Missing[]): Anomaly | undefined {
+    const [example] = found
+    if (example === undefined) return undefined
+    const { message, lacking, holding } = example
+    const summary =
+      `${pluralize(found.length, 'message')} delivered by some and not by others: ${this.list(found)}; ` +
+      `${this.reading(holding!)} found ${this.name(message)}, and ${this.reading(lacking)} did not`
+    const ops = [this.sent(message), holding!.start, lacking.start]
+    return this.anomaly('disagreement', summary, found, ops)
+  }
+
+  formatOutOfOrder(type: string, found: readonly OutOfOrder[]): Anomaly | undefined {
+    const [example] = found
+    if (example === undefined) return undefined
+    const { earlier, later, read, other } = example
+    const at = read.messages.indexOf(earlier) < 0 ? 'without' : 'before'
+    const what = `${this.reading(read)} found ${this.name(later)} ${at} ${this.name(earlier)}`
+    const summary =
+      `${pluralize(found.length, 'delivery').replace('deliverys', 'deliveries')} out of order: ${what}, ` +
+      `${this.why(example)}`
+    const reads = [read, ...(other === undefined ? [] : [other])].map(({ start }) => start)
+    const ops = [this.sent(earlier), this.sent(later), ...reads]
+    const elements = [{ message: earlier }, { message: later }]
+    return this.anomaly(type, summary, elements, ops)
+  }
+
+  private why({ earlier, later, other }: OutOfOrder): string {
+    const { after, senders, history, acks, starts } = this.channel
+    if (other !== undefined) return `and ${this.reading(other)} the other way round`
+    const sender = senders[later]!
+    if (after[later]!.includes(earlier))
+      return `but ${sender} had delivered ${this.name(earlier)} when it broadcast ${this.name(later)}`
+    return (
+      `but ${sender} had broadcast ${this.name(earlier)} by ${history.moment(acks[earlier]!)}, and ` +
+      `${this.name(later)} only from ${history.moment(starts[later]!)} on`
+    )
+  }
+
+  private list(found: readonly { readonly message: number }[]): string {
+    return abbreviateList(found.map(({ message }) => this.name(message)))
+  }
+
+  private name(message: number): string {
+    return show(this.channel.messages[message]!)
+  }
+
+  private sent(message: number): number {
+    return this.channel.starts[message]!
+  }
+
+  private reading({ start, end, site }: Log): string {
+    const { process } = this.channel.history.columns
+    const who = `process ${process[start]}`
+    const where = site === who ? '' : ` at ${site}`
+    return `${who}${where}, reading at ${this.channel.history.moment(end)},`
+  }
+
+  private anomaly(
+    type: string,
+    summary: string,
+    found: readonly { readonly message: number }[],
+    positions: readonly number[],
+  ): Anomaly {
+    const { history, key, messages } = this.channel
+    const where = key === undefined ? '' : `channel ${key}: `
+    const elements = found.map(({ message }) => messages[message]!)
+    return makeAnomaly(history, type, where + summary, positions, elements)
+  }
+}

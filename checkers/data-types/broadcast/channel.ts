@@ -1,0 +1,126 @@
+/** The broadcasts and reads of each channel, with messages numbered in the order of their first appearance. */
+import {
+  FAIL,
+  type History,
+  INVOKE,
+  type Key,
+  NEMESIS,
+  NONE,
+  OK,
+} from '../../core/history/history.ts'
+import { numberFor } from '../../core/maps.ts'
+import { NotInModel, type Primitive, primitive, show } from '../../core/model.ts'
+import { readList, unexpectedOperation } from '../../shared/define-checker.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { findNodeName, type Read } from '../../shared/quiescence.ts'
+
+export interface Log extends Read {
+  /** The node, or the process if the history names no nodes. */
+  readonly site: string
+  /** Numbers of the messages, in the order of delivery. */
+  readonly messages: Int32Array
+}
+
+export class Channel {
+  readonly reads: Log[] = []
+  sent = 0
+  acknowledged = 0
+  /** By message: its value, the invocation of its broadcast that did not fail, and the completion; or NONE. */
+  readonly messages: Primitive[] = []
+  readonly starts: number[] = []
+  readonly acks: number[] = []
+  /** By message: the node that broadcast it, and what this node had delivered before, if the history tells. */
+  readonly senders: string[] = []
+  readonly after: (readonly number[])[] = []
+  private readonly numbers = new Map<Primitive, number>()
+
+  constructor(
+    readonly history: History,
+    /** Undefined for operations without a key. */
+    readonly key: Key | undefined,
+  ) {}
+
+  number(message: unknown): number {
+    const name = primitive(message)
+    const number = numberFor(this.numbers, name)
+    if (number < this.messages.length) return number
+    this.messages.push(name)
+    this.starts.push(NONE)
+    this.acks.push(NONE)
+    this.senders.push('')
+    this.after.push([])
+    return number
+  }
+
+  /** Whether a read that ended at a position may show a message. */
+  isSentBy(message: number, position: number): boolean {
+    const start = this.starts[message]!
+    return start !== NONE && start < position
+  }
+}
+
+const MESSAGE_BYTES = 200
+
+export const readChannels = (history: History, meter: Meter): readonly Channel[] => {
+  const { type, process, f, key, partner } = history.columns
+  const channels = new Map<number, Channel>()
+  for (let position = 0; position < history.length; position++) {
+    meter.step()
+    if (process[position] === NEMESIS) continue
+    const at = key[position]!
+    const channel = channels.get(at) ?? new Channel(history, history.keys[at])
+    channels.set(at, channel)
+    const name = history.fs[f[position]!]
+    if (name !== 'broadcast' && name !== 'read')
+      throw unexpectedOperation(history, position, 'broadcast or read')
+    const before = channel.messages.length
+    if (name === 'broadcast' && type[position] === INVOKE) addBroadcast(channel, position)
+    if (name === 'read' && type[position] === OK) addRead(channel, partner[position]!, position)
+    if (channel.messages.length > before)
+      meter.hold((channel.messages.length - before) * MESSAGE_BYTES)
+  }
+  return [...channels.values()]
+}
+
+const addBroadcast = (channel: Channel, start: number): void => {
+  const { history } = channel
+  const { value, partner, type, index } = history.columns
+  const end = partner[start]!
+  channel.sent++
+  if (end !== NONE && type[end] === FAIL) return
+  const message = channel.number(readMessage(value.at(start)))
+  if (channel.starts[message] !== NONE)
+    throw new NotInModel(
+      `operation ${index[start]}: ${show(channel.messages[message]!)} is the message of operation ` +
+        `${index[channel.starts[message]!]} as well`,
+    )
+  channel.starts[message] = start
+  channel.senders[message] = nameReplica(history, start)
+  if (end === NONE || type[end] !== OK) return
+  channel.acks[message] = end
+  channel.acknowledged++
+  channel.after[message] = readCauses(value.at(end)).map((one) => channel.number(one))
+}
+
+const addRead = (channel: Channel, start: number, end: number): void => {
+  const { history } = channel
+  const messages = Int32Array.from(readList(history, end), (one) => channel.number(one))
+  const at = history.columns.key[start]!
+  channel.reads.push({
+    ...{ start, end, messages },
+    key: at === NONE ? history.keys.length : at,
+    site: nameReplica(history, start),
+  })
+}
+
+/** The node of an operation, or its process if the history names no nodes. */
+const nameReplica = (history: History, start: number): string =>
+  findNodeName(history, start) ?? `process ${history.columns.process[start]}`
+
+const readMessage = (value: unknown): unknown => (isObject(value) ? value.message : value)
+
+const readCauses = (value: unknown): readonly unknown[] =>
+  isObject(value) && Array.isArray(value.after) ? value.after : []
+
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)

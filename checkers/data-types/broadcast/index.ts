@@ -1,0 +1,159 @@
+/**
+ * Broadcast (Hadzilacos and Toueg, TR 94-1425, 1994; Cachin, Guerraoui and Rodrigues, "Reliable and Secure
+ * Distributed Programming", 2011, chapter 3). A `broadcast` of a message is ok when its node answers; a `read`
+ * returns all messages that a node has delivered, in the order of delivery. Each key is a channel of its own.
+ *
+ * Each promise includes the ones above it, except `total`, which includes only `reliable`:
+ * - `best-effort`: a message is delivered at most once (`duplicated`), and only after it was broadcast
+ *   (`phantom`).
+ * - `reliable`: in the end every node has delivered every acknowledged message (`lost` if none has), and every
+ *   message that another node has delivered (`disagreement`).
+ * - `fifo`: messages of one node are delivered in the order in which it broadcast them (`fifo-order`). A
+ *   broadcast precedes another if it was acknowledged before the other was invoked.
+ * - `causal`: a message is delivered after those that its node had delivered before the broadcast
+ *   (`causal-order`). A broadcast that completes with `{"message": …, "after": […]}` names them, back to the
+ *   last own message.
+ * - `total`: all nodes deliver two messages in the same order (`total-order`).
+ *
+ * Order is checked read by read, because a node that lost its disk may deliver again in another legal order. A
+ * message whose broadcast was never acknowledged counts once a read shows it; other nodes must show it
+ * `graceMs` later. Without reads that late the verdict is unknown.
+ *
+ * O(messages · (nodes + reads)), and for `total` O(messages · nodes²).
+ */
+import type { Anomaly, Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
+import type { Key } from '../../core/history/history.ts'
+import { defineOptions } from '../../shared/checker-options.ts'
+import { type Doubt, defineChecker, makeVerdict } from '../../shared/define-checker.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { summarizeQuantiles } from '../../shared/quantiles.ts'
+import { explainUnrest, findRest } from '../../shared/quiescence.ts'
+import { checkAgreement } from './agreement.ts'
+import { AnomalyFormatter } from './anomalies.ts'
+import { type Channel, readChannels } from './channel.ts'
+import { findCausalViolations, findFifoViolations, findTotalOrderViolations } from './order.ts'
+import { findDuplicates, findLongestLogs, findPhantoms, measureStaleness } from './reads.ts'
+
+/** From weak to strong. */
+export const promises = ['best-effort', 'reliable', 'fifo', 'causal', 'total'] as const
+export type BroadcastPromise = (typeof promises)[number]
+
+export interface BroadcastOptions {
+  /** `reliable` unless given. */
+  readonly promise?: BroadcastPromise | undefined
+  /** The only channel to check; all unless given. */
+  readonly channel?: Key
+  /** How long nodes may take in the end to show what another one has shown; 0 unless given. */
+  readonly graceMs?: number | undefined
+}
+
+export const broadcastWith = (options: BroadcastOptions): Checker =>
+  defineChecker('broadcast', (history, meter) => {
+    const { promise = 'reliable', channel: only, graceMs = 0 } = options
+    const rest = findRest(history)
+    const open = promise === 'best-effort' ? undefined : explainUnrest(history)
+    const counts: Record<string, number> = {}
+    const stableMs: number[] = []
+    const judgments = readChannels(history, meter)
+      .filter(({ key }) => only === undefined || key === only)
+      .map((channel): Judgment => {
+        const tally = (name: string, number: number): void => {
+          counts[name] = (counts[name] ?? 0) + number
+        }
+        const stale = measureStaleness(channel, meter)
+        tally('broadcasts', channel.sent)
+        tally('acknowledged', channel.acknowledged)
+        tally('reads', channel.reads.length)
+        tally('staleReads', stale.reads)
+        tally('stale', stale.messages)
+        stableMs.push(...stale.stableMs)
+        const judgeRest = promise !== 'best-effort' && open === undefined
+        const agreed = judgeRest ? checkAgreement(channel, { rest, graceMs }, meter) : undefined
+        const formatter = new AnomalyFormatter(channel)
+        return {
+          anomalies: [
+            ...findReadAnomalies(channel, promise, meter, tally),
+            formatter.formatLost(agreed?.lost ?? []),
+            formatter.formatDisagreement(agreed?.differing ?? []),
+          ],
+          reasons: agreed?.reasons ?? [],
+        }
+      })
+    const stats: Stats = {
+      ...counts,
+      ...(history.timed ? summarizeQuantiles('stableMs', stableMs) : {}),
+    }
+    return makeVerdict(
+      firstOfEach(judgments.flatMap(({ anomalies }) => anomalies)),
+      [open, ...judgments.flatMap(({ reasons }) => reasons)],
+      stats,
+      (counts.reads ?? 0) === 0 ? 'nothing was ever read' : undefined,
+    )
+  })
+
+export const broadcast: Checker = broadcastWith({})
+
+interface Judgment {
+  readonly anomalies: readonly (Anomaly | undefined)[]
+  readonly reasons: readonly (Doubt | undefined)[]
+}
+
+const findReadAnomalies = (
+  channel: Channel,
+  promise: BroadcastPromise,
+  meter: Meter,
+  tally: (name: string, number: number) => void,
+): readonly (Anomaly | undefined)[] => {
+  const formatter = new AnomalyFormatter(channel)
+  const twice = findDuplicates(channel, meter)
+  const unsent = findPhantoms(channel, meter)
+  tally('duplicated', twice.length)
+  tally('phantom', unsent.length)
+  const order = (name: string, find: typeof findFifoViolations): Anomaly | undefined => {
+    const found = find(channel, logs, meter)
+    tally(name, found.length)
+    return formatter.formatOutOfOrder(name, found)
+  }
+  const hasFifo = promise === 'fifo' || promise === 'causal'
+  const logs = hasFifo || promise === 'total' ? findLongestLogs(channel, meter) : []
+  return [
+    formatter.formatDuplicated(twice),
+    formatter.formatPhantom(unsent),
+    hasFifo ? order('fifo-order', findFifoViolations) : undefined,
+    promise === 'causal' ? order('causal-order', findCausalViolations) : undefined,
+    promise === 'total' ? order('total-order', findTotalOrderViolations) : undefined,
+  ]
+}
+
+/** One anomaly of each type. */
+const firstOfEach = (anomalies: readonly (Anomaly | undefined)[]): readonly Anomaly[] => {
+  const first = new Map<string, Anomaly>()
+  for (const anomaly of anomalies)
+    if (anomaly !== undefined && !first.has(anomaly.type)) first.set(anomaly.type, anomaly)
+  return [...first.values()]
+}
+
+export default {
+  summary:
+    'broadcast: no message is lost, duplicated or invented; optionally FIFO, causal or total order',
+  check: broadcast,
+  configurable: defineOptions(
+    {
+      promise: {
+        type: 'choice',
+        summary: 'guarantee to check',
+        choices: promises,
+        default: 'reliable',
+      },
+      'grace-ms': {
+        type: 'integer',
+        summary: 'time for nodes to deliver a message after another node has shown it',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        default: 0,
+      },
+    },
+    ({ promise, 'grace-ms': graceMs }) => broadcastWith({ promise, graceMs }),
+  ),
+} satisfies CheckerPlugin

@@ -1,0 +1,101 @@
+/**
+ * Commands in a system's own language, each with the answer that is right. For bugs that a fixed order of steps shows: a
+ * plan has the commands, so there is nothing to search for. O(n).
+ * - `unexpected-answer`: a command was answered otherwise.
+ */
+
+import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
+import type { HistoryEvent } from '../core/history/history.ts'
+import { ownValue } from '../core/maps.ts'
+import { NotInModel } from '../core/model.ts'
+import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
+
+interface Value {
+  readonly send: unknown
+  readonly expect?: unknown
+  readonly answer?: unknown
+}
+
+export const commands: Checker = defineChecker('commands', (history, meter) => {
+  const wrong: Anomaly[] = []
+  let compared = 0
+  let unanswered = 0
+  for (const { invoke, completion, outcome } of history.operations()) {
+    meter.step()
+    if (invoke.f !== 'command')
+      throw new NotInModel(`operation ${invoke.index}: f ${invoke.f}: expected command`)
+    if (readCommand(invoke).expect === undefined) continue
+    if (outcome !== 'ok') {
+      unanswered++
+      continue
+    }
+    compared++
+    const { send, answer, expect } = readCommand(completion!)
+    const difference = findDifference(answer, expect)
+    if (difference !== undefined) wrong.push(describe(invoke.index, send, difference))
+  }
+  const doubt =
+    unanswered === 0 ? undefined : `${unanswered} commands with an expected answer have none`
+  return makeVerdict(
+    wrong,
+    [doubt],
+    { compared, wrong: wrong.length },
+    compared === 0 ? 'no command has an expected answer' : undefined,
+  )
+})
+
+const readCommand = ({ index, value }: HistoryEvent): Value => {
+  if (typeof value === 'object' && value !== null) return value as Value
+  throw new NotInModel(`event ${index}: value ${format(value)}: expected {send, expect, answer}`)
+}
+
+interface Difference {
+  /** Where it is: `answer.state.messages`, `answer[0]`. */
+  readonly place: string
+  readonly found: unknown
+  readonly expected: unknown
+}
+
+/** The first difference from what is expected. Lists must be equal; objects may have more fields. */
+export const findDifference = (
+  found: unknown,
+  expected: unknown,
+  place = 'answer',
+): Difference | undefined => {
+  const isObject = typeof expected === 'object' && expected !== null
+  const hasKind =
+    typeof found === 'object' && found !== null && Array.isArray(found) === Array.isArray(expected)
+  const isWhole =
+    !Array.isArray(expected) || (hasKind && expected.length === Object.keys(found).length)
+  if (!isObject || !hasKind || !isWhole)
+    return !isObject && found === expected ? undefined : { place, found, expected }
+  for (const [name, one] of Object.entries(expected)) {
+    const part = ownValue(found as Readonly<Record<string, unknown>>, name)
+    const at = Array.isArray(expected) ? `[${name}]` : `.${name}`
+    const difference = findDifference(part, one, place + at)
+    if (difference !== undefined) return difference
+  }
+  return undefined
+}
+
+const LONGEST = 200
+
+const format = (value: unknown): string => {
+  const text = typeof value === 'string' ? value : (JSON.stringify(value) ?? 'nothing')
+  return text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text
+}
+
+const describe = (
+  index: number,
+  send: unknown,
+  { place, found, expected }: Difference,
+): Anomaly => ({
+  type: 'unexpected-answer',
+  summary: `${format(send)}: ${place} is ${format(found)}, expected ${format(expected)}`,
+  ops: [index],
+})
+
+export default {
+  summary: 'commands of a plan are answered as the plan expects',
+  check: commands,
+} satisfies CheckerPlugin

@@ -1,0 +1,186 @@
+/**
+ * Whether every committed change is announced, and nothing else is: the promise of a transactional outbox (Richardson,
+ * "Microservices Patterns", 2018, section 3.3.7) and of change data capture. Each key is one aggregate. A read asks the consumer
+ * what it has processed, and afterwards the database what is committed.
+ *
+ * - `phantom`: a change was delivered and is not committed, or is committed although its transaction failed.
+ * - `lost`: a change was acknowledged or read, and is not committed later.
+ * - `undelivered`: a committed change is not delivered a grace period after the last fault.
+ * - `reordered`: the consumer first saw two changes in another order than that of their commits.
+ * - `duplicated`: the consumer has processed a change twice. Allowed if delivery is at-least-once.
+ *
+ * O(reads × changes).
+ */
+import type { Checker, CheckerPlugin } from '../core/checker.ts'
+import type { Key } from '../core/history/history.ts'
+import { defineOptions } from '../shared/checker-options.ts'
+import { graceOption } from '../shared/lifetime.ts'
+import { defineRules, GRACE_MS, type KeyHistory, type Step } from '../shared/rules.ts'
+
+/** The ids of changes, in order. */
+export interface Deliveries {
+  readonly delivered: readonly number[]
+  readonly committed: readonly number[]
+}
+
+export type DeliveryCall =
+  /** One transaction with a change and its announcement. With `rollsBack`, it is rolled back at its end, and fails. */
+  | {
+      readonly f: 'commit'
+      readonly key?: Key
+      readonly value: { readonly id: number; readonly rollsBack?: true }
+    }
+  | { readonly f: 'read'; readonly key?: Key; readonly value: Deliveries | null }
+
+export interface DeliveryOptions {
+  readonly delivery: 'at-least-once' | 'exactly-once'
+  readonly graceMs: number
+}
+
+export const deliveryWith = (options: DeliveryOptions): Checker =>
+  defineRules<DeliveryCall>(
+    'delivery',
+    {
+      commit: ['{id}', ({ id }) => id !== undefined],
+      read: [
+        '{delivered: […], committed: […]}',
+        ({ delivered, committed }) => [delivered, committed].every(Array.isArray),
+      ],
+    },
+    (aggregate) => {
+      const { reads, updates, report, name, precedes, isOverdue } = aggregate
+      const commits = new Map(updates.map((one) => [one.value.id, one]))
+      if (commits.size < updates.length) return 'two commits have the same id'
+      const known = findFirstSightings(aggregate)
+      for (const read of reads) {
+        checkRead(aggregate, read, commits, options)
+        const committed = new Set(read.value.committed)
+        const [id, since] =
+          known.find(([id, since]) => !committed.has(id) && precedes(since, read)) ?? []
+        if (since)
+          report(
+            'lost',
+            `change ${id} was committed after ${name(since)}, and is missing from ${name(read)}`,
+            commits.get(id!),
+            since,
+            read,
+          )
+      }
+      const last = reads.at(-1)
+      const delivered = new Set(
+        reads.flatMap((read) => (precedes(read, last!) ? [] : read.value.delivered)),
+      )
+      const waiting = known.filter(([id]) => !delivered.has(id))
+      const [id, since] =
+        waiting.find(([, since]) => last && isOverdue(since, last, options.graceMs)) ?? []
+      if (since) {
+        const late = `more than ${options.graceMs / 1000} s after its commit and the last fault`
+        report(
+          'undelivered',
+          `${name(last!)} found change ${id} still not delivered, ${late}`,
+          commits.get(id!),
+          since,
+          last,
+        )
+      }
+      return waiting.length === 0
+        ? undefined
+        : `no read shows whether change ${waiting[0]![0]} was delivered`
+    },
+  )
+
+type Aggregate = KeyHistory<DeliveryCall>
+
+/** Each committed change, with the operation that first showed it. */
+const findFirstSightings = ({
+  reads,
+  updates,
+}: Aggregate): readonly (readonly [number, Step])[] => {
+  const first = new Map<number, Step>(
+    updates.flatMap((one) => (one.outcome === 'ok' ? [[one.value.id, one]] : [])),
+  )
+  for (const read of reads)
+    for (const id of read.value.committed)
+      if (read.end < (first.get(id)?.end ?? Infinity)) first.set(id, read)
+  return [...first]
+}
+
+const checkRead = (
+  { report, name, meter, precedes }: Aggregate,
+  read: Step<Deliveries>,
+  commits: ReadonlyMap<number, Aggregate['updates'][number]>,
+  { delivery }: DeliveryOptions,
+): void => {
+  const { committed } = read.value
+  const complain = (type: string, text: string, ...ids: readonly number[]): void =>
+    report(
+      type,
+      `${name(read)} found change ${ids[0]} ${text}`,
+      read,
+      ...ids.map((id) => commits.get(id)),
+    )
+  const places = new Map<number, number>()
+  let youngest: Aggregate['updates'][number] | undefined
+  for (const [place, id] of committed.entries()) {
+    meter.step()
+    const commit = commits.get(id)
+    if (!commit || commit.outcome === 'fail' || commit.value.rollsBack || commit.start > read.end)
+      complain('phantom', 'committed, although its transaction had failed or not begun', id)
+    else if (places.has(id)) complain('duplicated', 'committed twice', id)
+    else if (youngest && precedes(commit, youngest))
+      complain(
+        'reordered',
+        `committed after ${youngest.value.id}, which began later`,
+        id,
+        youngest.value.id,
+      )
+    else if (commit.start > (youngest?.start ?? -1)) youngest = commit
+    places.set(id, place)
+  }
+  checkDelivered(read.value, places, delivery, complain)
+}
+
+const checkDelivered = (
+  { committed, delivered }: Deliveries,
+  places: ReadonlyMap<number, number>,
+  delivery: DeliveryOptions['delivery'],
+  complain: (type: string, text: string, ...ids: readonly number[]) => void,
+): void => {
+  const seen = new Set<number>()
+  let latest = -1
+  for (const id of delivered) {
+    const place = places.get(id)
+    if (place === undefined) complain('phantom', 'delivered, but not committed', id)
+    else if (!seen.has(id) && place < latest)
+      complain(
+        'reordered',
+        `delivered after ${committed[latest]}, which was committed later`,
+        id,
+        committed[latest]!,
+      )
+    if (seen.has(id) && delivery === 'exactly-once') complain('duplicated', 'processed twice', id)
+    seen.add(id)
+    latest = Math.max(latest, place ?? -1)
+  }
+}
+
+export default {
+  summary: 'every committed change is announced, in order, and nothing else is',
+  check: deliveryWith({ delivery: 'exactly-once', graceMs: GRACE_MS }),
+  configurable: defineOptions(
+    {
+      delivery: {
+        type: 'choice',
+        summary: 'whether a consumer may process a change twice',
+        choices: ['exactly-once', 'at-least-once'],
+        default: 'exactly-once',
+      },
+      ...graceOption,
+    },
+    (given) =>
+      deliveryWith({
+        delivery: given.delivery,
+        graceMs: given['grace-ms'],
+      }),
+  ),
+} satisfies CheckerPlugin

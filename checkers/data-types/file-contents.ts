@@ -1,0 +1,179 @@
+/**
+ * The contents of files under writes and record appends, as in table 1 of Ghemawat et al., "The Google File System", 2003. A
+ * file is a list of cells. Each mutation fills `size` cells with its own number, so a cell names the mutation that wrote it.
+ *
+ * - `lost`: a region is not *defined*. An acknowledged mutation is missing from a cell of a later read, and no write that is
+ *   concurrent with it or later has replaced it.
+ * - `inconsistent`: two reads differ in a cell although all writes to it had succeeded before both. Concurrent writes may mix,
+ *   but all clients must see the same mixture. After a write of unknown outcome, its cells may differ.
+ * - `phantom`: a cell holds what no mutation could have put there.
+ * - `duplicated`: a record is in a file twice. That is allowed, like padding, unless appends are exactly-once.
+ *
+ * O(reads × cells × mutations of a cell).
+ */
+import type { Checker, CheckerPlugin } from '../core/checker.ts'
+import type { Key } from '../core/history/history.ts'
+import { appendTo } from '../core/maps.ts'
+import { defineOptions } from '../shared/checker-options.ts'
+import { defineRules, type KeyHistory, type Step } from '../shared/rules.ts'
+
+export interface Mutation {
+  /** Unique in its file. */
+  readonly record: number
+  readonly size: number
+  /** An append is invoked without it, and completes with the one that the system chose. */
+  readonly offset?: number
+}
+type Cells = readonly (number | null)[]
+
+export type FileCall =
+  | { readonly f: 'append' | 'write'; readonly key?: Key; readonly value: Mutation }
+  /** Invoked with null; completes with all cells. Padding and holes are null. */
+  | { readonly f: 'read'; readonly key?: Key; readonly value: Cells | null }
+
+export interface FileOptions {
+  readonly appends: 'at-least-once' | 'exactly-once'
+  /** How long reads may miss an acknowledged mutation, as with cached locations of replicas; ms. */
+  readonly staleMs: number
+}
+
+const isMutation = ({ record, size, offset = 0 }: Mutation): boolean =>
+  [record, size, offset].every(Number.isSafeInteger)
+
+export const fileContentsWith = (options: FileOptions): Checker =>
+  defineRules<FileCall>(
+    'file-contents',
+    {
+      append: ['{record, size}', isMutation],
+      write: ['{record, size, offset}', (one: Mutation) => isMutation(one) && 'offset' in one],
+      read: ['a list of cells', Array.isArray],
+    },
+    (file) => {
+      const byRecord = new Map(file.updates.map((one) => [one.value.record, one]))
+      if (byRecord.size < file.updates.length) return 'two mutations have the same record'
+      for (const read of file.reads) checkOrigins(file, read, byRecord, options)
+      for (const [cell, mutations] of listMutationsByCell(file))
+        checkCell(file, cell, mutations, options)
+      const isUnplaced = file.updates.some(
+        ({ outcome, value }) => outcome === 'ok' && value.offset === undefined,
+      )
+      if (isUnplaced) return 'an append completed without its offset'
+      const last = file.reads.at(-1)
+      const unread = file.updates.find(
+        (one) => one.outcome === 'ok' && !(last && file.precedes(one, last, options.staleMs)),
+      )
+      return unread && `no read is late enough to show whether ${file.name(unread)} is in the file`
+    },
+  )
+
+type File = KeyHistory<FileCall>
+
+const checkOrigins = (
+  { report, name, meter }: File,
+  read: Step<Cells>,
+  byRecord: ReadonlyMap<number, Step<Mutation>>,
+  { appends }: FileOptions,
+): void => {
+  const first = new Map<number, number>()
+  for (const [cell, record] of read.value.entries()) {
+    meter.step()
+    if (record === null) continue
+    if (!first.has(record)) first.set(record, cell)
+    const source = byRecord.get(record)
+    const { offset = first.get(record)!, size = 0 } = source?.value ?? {}
+    const isInPlace = offset <= cell && cell < offset + size
+    const holds = (): string => `${name(read)} has record ${record} in cell ${cell}`
+    if (
+      !source ||
+      source.outcome === 'fail' ||
+      source.start > read.end ||
+      (source.f === 'write' && !isInPlace)
+    )
+      report('phantom', `${holds()}, where no mutation can have put it`, read, source)
+    else if (!isInPlace && appends === 'exactly-once')
+      report('duplicated', `${holds()}, although ${name(source)} put it at ${offset}`, read, source)
+  }
+}
+
+const listMutationsByCell = ({ reads, updates, meter }: File) => {
+  const length = reads.reduce((max, { value }) => Math.max(max, value.length), 0)
+  const byCell = new Map<number, Step<Mutation>[]>()
+  for (const one of updates) {
+    const { offset, size } = one.value
+    if (offset === undefined || one.outcome === 'fail') continue
+    // All cells outside of every read are equally empty, so one on each side stands for the others.
+    const end = Math.min(offset + size, Math.max(offset, length) + 1)
+    for (let cell = offset; cell < end; cell = Math.max(0, cell + 1)) {
+      meter.step()
+      meter.bytes += 50
+      appendTo(byCell, cell, one)
+    }
+  }
+  return byCell
+}
+
+const checkCell = (
+  { reads, precedes, report, name, meter }: File,
+  cell: number,
+  mutations: readonly Step<Mutation>[],
+  { staleMs }: FileOptions,
+): void => {
+  /** The first read after each number of mutations, with none under way. */
+  const settled = new Map<number, Step<Cells>>()
+  const show = (read: Step<Cells>): string => `${name(read)} has ${read.value[cell] ?? 'nothing'}`
+  for (const read of reads) {
+    meter.step()
+    const source = mutations.find(({ value }) => value.record === read.value[cell])
+    const due = mutations.filter((one) => precedes(one, read, staleMs))
+    const missing = due.findLast(
+      (one) => one !== source && (source?.f !== 'write' || precedes(source, one)),
+    )
+    if (missing !== undefined) {
+      const summary = `${show(read)} in cell ${cell}, although ${name(missing)} had put record ${missing.value.record} there`
+      report('lost', summary, read, missing, source)
+    } else if (
+      due.length > 0 &&
+      mutations.every((one) => due.includes(one) || precedes(read, one))
+    ) {
+      const other = settled.get(due.length) ?? read
+      settled.set(due.length, other)
+      if (other.value[cell] !== read.value[cell])
+        report(
+          'inconsistent',
+          `after all writes to cell ${cell} had succeeded, ${show(other)} there, and ${show(read)}`,
+          other,
+          read,
+          ...due,
+        )
+    }
+  }
+}
+
+export default {
+  summary:
+    'files hold every acknowledged record, and all clients see the same after successful writes',
+  check: fileContentsWith({ appends: 'at-least-once', staleMs: 0 }),
+  configurable: defineOptions(
+    {
+      appends: {
+        type: 'choice',
+        summary: 'whether a record may be in a file twice',
+        choices: ['at-least-once', 'exactly-once'],
+        default: 'at-least-once',
+      },
+      'stale-ms': {
+        type: 'integer',
+        summary: 'how long reads may miss an acknowledged mutation',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        default: 0,
+      },
+    },
+    (given) =>
+      fileContentsWith({
+        appends: given.appends,
+        staleMs: given['stale-ms'],
+      }),
+  ),
+} satisfies CheckerPlugin

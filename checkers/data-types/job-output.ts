@@ -1,0 +1,74 @@
+/**
+ * Whether batch jobs produce "the same output as would have been produced by a non-faulting sequential execution" (Dean and
+ * Ghemawat, "MapReduce", 2004, section 3.3). Each key is one job that counts the words of some texts.
+ *
+ * - `wrong-output`: a finished job has other counts than a sequential run, or has a word twice.
+ * - `lost`: a job is unknown after it was accepted or seen.
+ * - `phantom`: a job exists that nobody has submitted.
+ * - `unfinished`: a job still runs a grace period after the last fault.
+ *
+ * O(reads × words).
+ */
+import type { Checker, CheckerPlugin } from '../core/checker.ts'
+import type { Key } from '../core/history/history.ts'
+import { defineOptions } from '../shared/checker-options.ts'
+import { checkLifetime, graceOption } from '../shared/lifetime.ts'
+import { defineRules, GRACE_MS } from '../shared/rules.ts'
+
+export interface JobStatus {
+  readonly state: 'unknown' | 'running' | 'done'
+  /** Of a job that is done: the lines of all its output files, in any order. */
+  readonly output?: readonly (readonly [word: string, count: number])[]
+}
+
+export type JobCall =
+  /** The input splits: words, separated by spaces. */
+  | { readonly f: 'submit'; readonly key?: Key; readonly value: readonly string[] }
+  | { readonly f: 'read'; readonly key?: Key; readonly value: JobStatus | null }
+
+const isStatus = ({ state, output }: JobStatus): boolean =>
+  state === 'done'
+    ? Array.isArray(output) && output.every(Array.isArray)
+    : ['unknown', 'running'].includes(state)
+
+const formatCounts = (counts: Iterable<readonly [string, number]>): string =>
+  [...counts]
+    .map(([word, count]) => `${word} ${count}`)
+    .sort()
+    .join(', ') || 'nothing'
+
+const countWords = (splits: readonly string[]): string => {
+  const counts = new Map<string, number>()
+  for (const word of splits.join(' ').match(/\S+/g) ?? [])
+    counts.set(word, (counts.get(word) ?? 0) + 1)
+  return formatCounts(counts)
+}
+
+export const jobOutputWith = (graceMs: number): Checker =>
+  defineRules<JobCall>(
+    'job-output',
+    { submit: ['a list of texts', Array.isArray], read: ['{state, output}', isStatus] },
+    (job) => {
+      const submits = job.updates.filter(({ outcome }) => outcome !== 'fail')
+      const expected = submits.map(({ value }) => countWords(value))
+      for (const read of job.reads) {
+        job.meter.step()
+        if (read.value.state !== 'done' || submits.length === 0) continue
+        const found = formatCounts(read.value.output!)
+        if (!expected.includes(found))
+          job.report(
+            'wrong-output',
+            `${job.name(read)} returned ${found}; a sequential run counts ${expected[0]}`,
+            ...submits,
+            read,
+          )
+      }
+      return checkLifetime(job, 'job', graceMs)
+    },
+  )
+
+export default {
+  summary: 'every accepted job finishes, with the output of a sequential run',
+  check: jobOutputWith(GRACE_MS),
+  configurable: defineOptions(graceOption, (given) => jobOutputWith(given['grace-ms'])),
+} satisfies CheckerPlugin

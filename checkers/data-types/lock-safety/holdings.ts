@@ -1,0 +1,130 @@
+/**
+ * Who certainly held which lock when: one entry for each acknowledged acquire, in the order of the
+ * acknowledgements.
+ */
+import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
+import { NotInModel } from '../../core/model.ts'
+import { type Owner, readLockOperation, readOwner } from '../../models/locks/operations.ts'
+import { unexpectedOperation } from '../../shared/define-checker.ts'
+import type { Exact } from '../../shared/exact-numbers.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { getRecorded } from '../../shared/part.ts'
+import { binarySearch } from '../../shared/sorting.ts'
+
+export interface Holding {
+  /** Number of the key, or NONE. */
+  readonly key: number
+  readonly owner: Owner
+  readonly process: number
+  /** Invocation and completion of the acquire. */
+  readonly start: number
+  readonly from: number
+  /** The first position at which the lock may be free: its release is invoked, or its lease is over. */
+  until: number
+  /** A text has no order. */
+  readonly token: Exact | string | undefined
+  /** Invocation of the owner's last release that was acknowledged before this acquire began, or NONE. */
+  readonly released: number
+}
+
+/**
+ * O(n). @param leaseMs how long an acquire holds at most, unless it tells
+ * @throws NotInModel for such leases in a history without times
+ */
+export const readHoldings = (
+  history: History,
+  meter: Meter,
+  leaseMs: number | undefined,
+): readonly Holding[] => {
+  if (leaseMs !== undefined && leaseMs < Infinity && history.length > 0 && !history.timed)
+    throw new NotInModel('a lease needs times, and the events have none')
+  const { type, process, f, partner } = history.columns
+  const holders = new Holders(history, leaseMs)
+  for (let position = 0; position < history.length; position++) {
+    meter.step()
+    if (process[position] === NEMESIS) continue
+    const name = history.fs[f[position]!]!
+    if (name !== 'acquire' && name !== 'release')
+      throw unexpectedOperation(history, position, 'acquire or release')
+    const isInvoked = type[position] === INVOKE
+    if (name === 'release' && isInvoked) holders.release(position)
+    else if (name === 'release' && type[position] === OK) holders.released(partner[position]!)
+    else if (!isInvoked && type[position] === OK) holders.acquired(partner[position]!, position)
+  }
+  return holders.held
+}
+
+/** What one owner did with one lock. */
+interface Dealings {
+  holding: Holding | undefined
+  /** Invocations and completions of the releases that were acknowledged. */
+  readonly releases: [start: number, end: number][]
+}
+
+class Holders {
+  readonly held: Holding[] = []
+  private readonly locks = new Map<number, Map<Owner, Dealings>>()
+  /** By process: the name of its client, if an answer told it. */
+  private readonly names = new Map<number, Owner>()
+
+  constructor(
+    private readonly history: History,
+    private readonly leaseMs: number | undefined,
+  ) {}
+
+  /** A release began that may succeed: from now on its owner may not hold the lock. */
+  release(start: number): void {
+    if (readLockOperation(getRecorded(this.history, start)) === undefined) return
+    const owner = this.ownerOf(start)
+    for (const [one, { holding }] of this.lock(start)) {
+      // A process whose client is unknown may act for any client.
+      const isIts = one === owner || (typeof owner === 'number' && typeof one === 'string')
+      if (holding !== undefined && isIts) holding.until = Math.min(holding.until, start)
+    }
+  }
+
+  released(start: number): void {
+    if (readLockOperation(getRecorded(this.history, start)) === undefined) return
+    const { releases } = this.dealings(start, this.ownerOf(start))
+    releases.push([start, this.history.columns.partner[start]!])
+  }
+
+  acquired(start: number, from: number): void {
+    const { history } = this
+    const op = readLockOperation(getRecorded(history, start))
+    if (op?.f !== 'acquire') return
+    const { owner, token } = op
+    const { time, key, process } = history.columns
+    if (typeof owner === 'string') this.names.set(process[start]!, owner)
+    const dealings = this.dealings(start, owner)
+    const until = this.leaseMs === undefined ? op.until : time[start]! + this.leaseMs * 1e6
+    const holding: Holding = {
+      ...{ key: key[start]!, owner, process: process[start]!, start, from, token },
+      until: binarySearch(0, time.length, (position) => time[position]! >= until),
+      released: dealings.releases.findLast(([, end]) => end < start)?.[0] ?? NONE,
+    }
+    const { holding: before } = dealings
+    if (before !== undefined) before.until = Math.min(before.until, from)
+    dealings.holding = holding
+    this.held.push(holding)
+  }
+
+  private ownerOf(start: number): Owner {
+    const owner = readOwner(getRecorded(this.history, start))
+    return typeof owner === 'string' ? owner : (this.names.get(owner) ?? owner)
+  }
+
+  private lock(start: number): Map<Owner, Dealings> {
+    const key = this.history.columns.key[start]!
+    const known = this.locks.get(key) ?? new Map<Owner, Dealings>()
+    this.locks.set(key, known)
+    return known
+  }
+
+  private dealings(start: number, owner: Owner): Dealings {
+    const lock = this.lock(start)
+    const known = lock.get(owner) ?? { holding: undefined, releases: [] }
+    lock.set(owner, known)
+    return known
+  }
+}

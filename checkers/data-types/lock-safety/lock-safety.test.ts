@@ -1,0 +1,251 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { type EventInput, History } from '../../core/history/history.ts'
+import mutex from '../../models/mutex.ts'
+import { linearizable } from '../../strong-consistency/linearizable/index.ts'
+import { fencedInDisorder, heldByTwo } from '../../testing/basics.ts'
+import { lines, only } from '../../testing/histories.ts'
+import { interleavings } from '../../testing/interleavings.ts'
+import { lockSafety, lockSafetyWith } from './index.ts'
+
+const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
+const seed = 20261121
+const judge = (...text: readonly string[]): Verdict => lockSafety(lines(...text), unlimited)
+const found = (verdict: Verdict): readonly Anomaly[] =>
+  verdict.valid === false ? verdict.anomalies : []
+const done = (process: number, f: string, value = ''): string[] => [
+  `${process} invoke ${f}`,
+  `${process} ok ${f}${value === '' ? '' : ` ${value}`}`,
+]
+
+describe('a lock is safe when', () => {
+  const valid: Record<string, readonly string[]> = {
+    'one holder follows the other': [
+      ...done(0, 'acquire'),
+      ...done(0, 'release'),
+      ...done(1, 'acquire'),
+    ],
+    'the next acquire is acknowledged while the release is under way': [
+      ...done(0, 'acquire'),
+      ...['0 invoke release', '1 invoke acquire', '1 ok acquire', '0 ok release'],
+    ],
+    'the release has an unknown outcome': [
+      ...done(0, 'acquire'),
+      ...['0 invoke release', '0 info release !timeout', ...done(1, 'acquire')],
+    ],
+    'an acquire of unknown outcome overlaps a holder': [
+      ...done(0, 'acquire'),
+      ...['1 invoke acquire', '1 info acquire !timeout'],
+    ],
+    'a holder acquires again': [...done(0, 'acquire', '7'), ...done(0, 'acquire', '7')],
+    'two locks have a holder each': [
+      '0 invoke acquire@x',
+      '0 ok acquire@x',
+      '1 invoke acquire@y',
+      '1 ok acquire@y',
+    ],
+    'a client releases under another process, which was never told its name': [
+      '0 invoke acquire',
+      '0 ok acquire {"client":"n1","fence":7}',
+      ...['3 invoke release', '3 info release !timeout', '1 invoke acquire'],
+      '1 ok acquire {"client":"n2","fence":8}',
+    ],
+    'tokens of overlapping acquires come in any order': [
+      ...['0 invoke acquire', '1 invoke acquire', '0 ok acquire 2', '0 invoke release'],
+      ...['0 ok release', '1 ok acquire 1'],
+    ],
+  }
+  for (const [name, text] of Object.entries(valid))
+    test(name, () => {
+      expect(judge(...text).valid).toBe(true)
+    })
+})
+
+describe('a lock is not safe when', () => {
+  // Jepsen on etcd 3.4.3 (2020), §3.3 Locks: two clients hold one lock at the same time.
+  test('two processes hold it at the same moment', () => {
+    const [anomaly] = found(
+      judge(...done(0, 'acquire'), ...done(1, 'acquire'), ...done(0, 'release')),
+    )
+    expect(anomaly).toEqual({
+      type: 'two-holders',
+      ops: [0, 2],
+      summary:
+        'the lock had two holders at event 3: process 0 acquired it at event 1 and held it at least until ' +
+        'event 4, and process 1 acquired it at event 3',
+    })
+  })
+
+  test('another process acquires it after a release that failed', () => {
+    const failed = [...done(0, 'acquire'), '0 invoke release', '0 fail release']
+    expect(found(judge(...failed, ...done(1, 'acquire')))).toMatchObject([
+      { type: 'two-holders', ops: [0, 4] },
+    ])
+    // It frees the lock at the second attempt.
+    expect(judge(...failed, ...done(0, 'release'), ...done(1, 'acquire')).valid).toBe(true)
+  })
+
+  // Kleppmann, "How to do distributed locking" (2016): the token increases with every acquire.
+  test('a later acquire is given a smaller token', () => {
+    const text = [...done(0, 'acquire', '34'), ...done(0, 'release'), ...done(1, 'acquire', '33')]
+    expect(found(judge(...text))).toMatchObject([
+      {
+        type: 'fencing-order',
+        ops: [0, 4],
+        summary:
+          'process 1 acquired the lock at event 5 and was given the token 33, although process 0 had got 34 ' +
+          'at event 1, before it began',
+      },
+    ])
+  })
+
+  test('two overlapping acquires are given the same token', () => {
+    const text = [
+      ...['0 invoke acquire', '1 invoke acquire', '0 ok acquire {"token":2}', '0 invoke release'],
+      ...['0 ok release', '1 ok acquire {"token":2}'],
+    ]
+    expect(found(judge(...text))).toMatchObject([{ type: 'fencing-order', ops: [0, 1] }])
+  })
+
+  test('a process is given a smaller token after a release that failed', () => {
+    const text = [...done(0, 'acquire', '5'), '0 invoke release', '0 fail release !not-held']
+    expect(found(judge(...text, ...done(0, 'acquire', '3')))).toMatchObject([
+      { type: 'fencing-order', ops: [0, 4] },
+    ])
+  })
+
+  test('a holder is told a token again that another process has got meanwhile', () => {
+    const text = [
+      ...[...done(1, 'acquire', '2'), '1 invoke acquire', '3 invoke acquire'],
+      ...['1 ok acquire 3', '1 invoke release', '3 ok acquire 3', '1 ok release'],
+    ]
+    expect(found(judge(...text))).toMatchObject([{ type: 'fencing-order', ops: [2, 3] }])
+  })
+
+  test('a process is given its old token after it released the lock', () => {
+    const text = [...done(0, 'acquire', '5'), ...done(0, 'release'), ...done(0, 'acquire', '5')]
+    expect(found(judge(...text))).toMatchObject([
+      { ops: [0, 2, 4], summary: expect.stringContaining('and had released it at event 2') },
+    ])
+  })
+
+  test('the token falls from one lease to the next', () => {
+    const at = (ms: number, type: EventInput['type'], value: unknown): EventInput => ({
+      ...{ time: ms * 1e6, process: 0, type, f: 'acquire', value },
+    })
+    const events = [at(0, 'invoke', null), at(1, 'ok', 5), at(20, 'invoke', null), at(21, 'ok', 4)]
+    const verdict = lockSafetyWith({ leaseMs: 10 })(History.from(events), unlimited)
+    expect(found(verdict)).toMatchObject([{ type: 'fencing-order', ops: [0, 2] }])
+  })
+})
+
+test('whether tokens without an order grow is unknown, and two holders are found all the same', () => {
+  const first = done(0, 'acquire', '{"token":"b7"}')
+  const second = done(1, 'acquire', '{"token":"a9"}')
+  expect(judge(...first, ...done(0, 'release'), ...second)).toMatchObject({
+    valid: 'unknown',
+    reason: expect.stringContaining('fencing tokens such as "b7" grow cannot be told'),
+  })
+  expect(found(judge(...first, ...second))).toMatchObject([{ type: 'two-holders' }])
+  expect(judge(...done(0, 'acquire', '"OK"')).valid).toBe(true)
+})
+
+test('where tokens fence a late holder off, two holders are only counted', () => {
+  const history = lines(...done(0, 'acquire', '1'), ...done(1, 'acquire', '2'))
+  expect(lockSafetyWith({ holders: 'fenced' })(history, unlimited)).toMatchObject({
+    valid: true,
+    stats: { twoHolders: 1, tokens: 2 },
+  })
+})
+
+test('a lease ends a holding, and nothing can be said of leases without times', () => {
+  const at = (time: number, process: number, type: EventInput['type']): EventInput => ({
+    ...{ time: time * 1e6, process, type, f: 'acquire', value: null },
+  })
+  const events = [at(0, 0, 'invoke'), at(5, 0, 'ok'), at(15, 1, 'invoke'), at(20, 1, 'ok')]
+  const judged = (leaseMs: number) => lockSafetyWith({ leaseMs })(History.from(events), unlimited)
+  expect(judged(20).valid).toBe(true)
+  expect(judged(21).valid).toBe(false)
+  expect(lockSafetyWith({ leaseMs: 20 })(lines(...done(0, 'acquire')), unlimited)).toMatchObject({
+    reason: 'lock-safety cannot read this history: a lease needs times, and the events have none',
+  })
+})
+
+test('on random histories it finds exactly what the definition finds, with minimal proofs', () => {
+  const histories = interleavings({
+    call: fc.record(
+      {
+        f: fc.constantFrom('acquire', 'acquire', 'release'),
+        key: fc.constant('x'),
+        value: fc.constant(null),
+      },
+      { requiredKeys: ['f', 'value'] },
+    ),
+    answer: ({ f }, pick) => {
+      if (f === 'release' || pick % 4 === 0) return null
+      // Of numbers beyond 2^53 a double cannot tell every other one from the next.
+      const token = [pick % 5, `${pick % 5}`, `${2n ** 53n + BigInt(pick % 5)}`][(pick >> 3) % 3]
+      return pick % 4 === 1 ? { token } : token
+    },
+    most: 20,
+  })
+  fc.assert(
+    fc.property(histories, fc.constantFrom(undefined, 2, 5), (history, leaseMs) => {
+      const options = leaseMs === undefined ? {} : { leaseMs }
+      const departs = (type: string, some: History): boolean =>
+        type === 'two-holders' ? heldByTwo(some, leaseMs) : fencedInDisorder(some)
+      const verdict = lockSafetyWith(options)(history, unlimited)
+      // Without times, for these are positions in ms: leases are judged in the other histories.
+      if (verdict.valid === 'unknown' && leaseMs !== undefined && !history.timed) return
+      for (const type of ['two-holders', 'fencing-order'])
+        expect(found(verdict).some((one) => one.type === type)).toBe(departs(type, history))
+      for (const { type, ops } of found(verdict)) {
+        expect(departs(type, only(history, ops))).toBe(true)
+        for (const op of ops)
+          expect(
+            departs(
+              type,
+              only(
+                history,
+                ops.filter((o) => o !== op),
+              ),
+            ),
+          ).toBe(false)
+      }
+    }),
+    { numRuns, seed },
+  )
+})
+
+/** Whether every process acquires and releases in turn, as far as they may have happened. */
+const takesTurns = (history: History): boolean => {
+  const holders = new Set<unknown>()
+  for (const { invoke, outcome } of history.operations()) {
+    if (outcome === 'fail') continue
+    const { f, process } = invoke
+    if (holders.has(process) === (f === 'acquire')) return false
+    if (f === 'acquire') holders.add(process)
+    else holders.delete(process)
+  }
+  return true
+}
+
+test('agrees with the model mutex wherever only holders release and nobody acquires twice', () => {
+  const histories = interleavings({
+    call: fc.record({ f: fc.constantFrom('acquire', 'release'), value: fc.constant(null) }),
+    answer: () => null,
+    most: 14,
+  })
+  const seen = { true: 0, false: 0 }
+  fc.assert(
+    fc.property(histories, (history) => {
+      if (!takesTurns(history)) return
+      const isValid = found(lockSafety(history, unlimited)).length === 0
+      seen[`${isValid}`]++
+      expect(linearizable(mutex)(history, unlimited).valid).toBe(isValid)
+    }),
+    { numRuns: numRuns * 5, seed },
+  )
+  expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 100)
+})

@@ -1,0 +1,128 @@
+/**
+ * Finds two holders at a time. Goes through the holdings in the order in which they began, and remembers for
+ * each lock the one that lasts longest and the longest one of another owner. O(n).
+ */
+import type { Anomaly } from '../../core/checker.ts'
+import { type History, NONE } from '../../core/history/history.ts'
+import { makeAnomaly } from '../../shared/format.ts'
+import type { Meter } from '../../shared/limits.ts'
+import type { Holding } from './holdings.ts'
+
+export interface Found {
+  readonly count: number
+  readonly anomaly: Anomaly | undefined
+}
+
+export const findTwoHolders = (history: History, held: readonly Holding[], meter: Meter): Found => {
+  const longest = new Map<number, readonly [Holding, Holding | undefined]>()
+  let count = 0
+  let first: readonly [Holding, Holding] | undefined
+  for (const holding of held) {
+    meter.step()
+    const [one, other] = longest.get(holding.key) ?? [undefined, undefined]
+    const rival = one?.owner === holding.owner ? other : one
+    const certain = holding.from < holding.until
+    if (certain && rival !== undefined && holding.from < rival.until) {
+      count++
+      first ??= [rival, holding]
+    }
+    longest.set(holding.key, findLongestTwo(holding, one, other))
+  }
+  return { count, anomaly: first === undefined ? undefined : formatTwoHolders(history, first) }
+}
+
+const findLongestTwo = (
+  holding: Holding,
+  one: Holding | undefined,
+  other: Holding | undefined,
+): readonly [Holding, Holding | undefined] => {
+  const [best, ...rest] = [holding, one, other]
+    .filter((some) => some !== undefined)
+    .sort((a, b) => b.until - a.until) as [Holding, ...Holding[]]
+  return [best, rest.find(({ owner }) => owner !== best.owner)]
+}
+
+const formatTwoHolders = (
+  history: History,
+  [rival, holding]: readonly [Holding, Holding],
+): Anomaly => {
+  const summary =
+    `${formatLockName(history, holding)} had two holders at ${history.moment(holding.from)}: process ${rival.process} ` +
+    `acquired it at ${history.moment(rival.from)} and ${formatEnd(history, rival)}, and process ` +
+    `${holding.process} acquired it at ${history.moment(holding.from)}`
+  return makeAnomaly(history, 'two-holders', summary, [rival.start, holding.start])
+}
+
+const formatEnd = (history: History, { until }: Holding): string =>
+  until === history.length
+    ? 'did not release it'
+    : `held it at least until ${history.moment(until)}`
+
+export const formatLockName = ({ keys }: History, { key }: Holding): string =>
+  key === NONE ? 'the lock' : `lock ${keys[key]}`
+
+/**
+ * Fencing tokens must grow, so that a store that has seen a token can refuse older holders. The token of an
+ * acquire must not be
+ * - smaller than a token given before its invocation;
+ * - the token of another owner;
+ * - a token that its owner got before it released the lock.
+ *
+ * An owner that did not release the lock may get its token again, as it may still be the holder. A failed
+ * release or an expired lease is no excuse. O(n log n). Holdings must come in the order in which they began.
+ */
+
+export const checkFencingTokens = (
+  history: History,
+  held: readonly Holding[],
+  meter: Meter,
+): Found => {
+  const fenced = held.filter(({ token }) => token !== undefined && typeof token !== 'string')
+  const byStart = fenced.toSorted((a, b) => a.start - b.start)
+  const largest = new Map<number, Holding>()
+  /** By lock and token: the latest holding. */
+  const latest = new Map<string, Holding>()
+  let count = 0
+  let first: readonly [Holding, Holding] | undefined
+  let over = 0
+  for (const holding of byStart) {
+    meter.step()
+    for (; over < fenced.length && fenced[over]!.from < holding.start; over++) {
+      const before = fenced[over]!
+      const most = largest.get(before.key)
+      if (most === undefined || most.token! < before.token!) largest.set(before.key, before)
+    }
+    const name = `${holding.key} ${holding.token}`
+    const most = largest.get(holding.key)
+    const same = latest.get(name)
+    latest.set(name, holding)
+    const isSmaller = most !== undefined && most.token! > holding.token!
+    const isReused = same !== undefined && !mayStillHold(same, holding)
+    if (!isSmaller && !isReused) continue
+    count++
+    first ??= [isSmaller ? most : same!, holding]
+  }
+  return { count, anomaly: first === undefined ? undefined : formatFencingOrder(history, first) }
+}
+
+/** Whether the owner may have held the lock continuously until it got the same token again. */
+const mayStillHold = (before: Holding, again: Holding): boolean =>
+  before.owner === again.owner && again.released < before.from
+
+const formatFencingOrder = (
+  history: History,
+  [rival, holding]: readonly [Holding, Holding],
+): Anomaly => {
+  const isBefore = rival.from < holding.start
+  // For one owner, the release in between is part of the proof.
+  const isOwn = rival.owner === holding.owner && rival.token === holding.token
+  const when = isBefore
+    ? `although process ${rival.process} had got ${rival.token} at ${history.moment(rival.from)}, before it began`
+    : `and so was process ${rival.process} at ${history.moment(rival.from)}`
+  const summary =
+    `process ${holding.process} acquired ${formatLockName(history, holding)} at ` +
+    `${history.moment(holding.from)} and was given the token ${holding.token}, ${when}` +
+    (isOwn ? `, and had released it at ${history.moment(holding.released)}` : '')
+  const proof = [rival.start, ...(isOwn ? [holding.released] : []), holding.start]
+  return makeAnomaly(history, 'fencing-order', summary, proof)
+}

@@ -1,0 +1,50 @@
+/**
+ * Committed offsets of the consumer group. A member that subscribes after a commit must not get the messages before the
+ * committed offset, unless another commit may have moved the offset back. O(polls · commits).
+ */
+import { FAIL, OK } from '../../core/history/history.ts'
+import type { Finding } from './findings.ts'
+import type { Partition } from './partitions.ts'
+import type { LogOperation } from './records.ts'
+
+export const findLostCommits = (
+  operations: readonly LogOperation[],
+  partitions: ReadonlyMap<string, Partition>,
+  step: () => void,
+): readonly Finding[] => {
+  const commits = operations.filter(({ f, type }) => f === 'commit' && type !== FAIL)
+  /** By process. */
+  const subscriptions = new Map<number, LogOperation>()
+  return operations.flatMap((poll) => {
+    const { process, type, f, parts } = poll
+    if (type !== OK || f === 'assign' || f === 'crash') subscriptions.delete(process)
+    else if (f === 'subscribe') subscriptions.set(process, poll)
+    const subscription = subscriptions.get(process)
+    if (subscription === undefined) return []
+    return parts.flatMap((part): readonly Finding[] => {
+      step()
+      if (part.kind !== 'poll' || part.messages.length === 0) return []
+      const [offset, value] = part.messages[0]!
+      const offsetOf = (commit: LogOperation) => commit.offsets.get(part.partition) ?? Number.NaN
+      const lastLower = commits
+        .filter((one) => offsetOf(one) <= offset && one.start < poll.end)
+        .reduce((last, one) => Math.max(last, one.type === OK ? one.end : Infinity), -1)
+      const lost = commits.findLast(
+        (one) =>
+          one.type === OK &&
+          offsetOf(one) > offset &&
+          lastLower < one.start &&
+          one.end < subscription.start,
+      )
+      if (lost === undefined) return []
+      return [
+        {
+          type: 'lost-commit',
+          message: partitions.get(part.partition)!.message(value),
+          operations: [lost, subscription, poll],
+          why: `the group had committed offset ${offsetOf(lost)}, and process ${process}, which subscribed later, got offset ${offset}`,
+        },
+      ]
+    })
+  })
+}

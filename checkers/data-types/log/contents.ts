@@ -1,0 +1,197 @@
+/** Findings about single messages and about the order in which a process sent them. */
+import { OK } from '../../core/history/history.ts'
+import type { Finding } from './findings.ts'
+import { isAborted, isAcknowledged, type Message, type Partition } from './partitions.ts'
+import type { LogOperation } from './records.ts'
+import type { Session } from './sessions.ts'
+
+/** Messages at two offsets, offsets with two messages, and messages that cannot be in the log. */
+export const findContradictions = (partition: Partition): readonly Finding[] => {
+  const findings: Finding[] = []
+  for (const [a, b] of partition.conflicts)
+    findings.push({
+      type: 'inconsistent-offsets',
+      message: b.message,
+      operations: [a.operation, b.operation],
+      why: `offset ${b.offset} also has message ${a.message.value}`,
+    })
+  for (const message of partition.messages.values()) {
+    const { sights, sender, poller } = message
+    const [a, b] = sights
+    const found = (type: string, operations: readonly LogOperation[], why: string): void => {
+      findings.push({ type, message, operations, why })
+    }
+    if (b !== undefined)
+      found(
+        'duplicate',
+        [a!.operation, b.operation],
+        `it was sent once and is at offsets ${a!.offset} and ${b.offset}`,
+      )
+    if (poller === undefined) continue
+    if (isAborted(message))
+      found('G1a', [sender!, poller], `process ${poller.process} got it, but sending it failed`)
+    else if (sender === undefined || sender.start > poller.end)
+      found('unexpected', [poller], `process ${poller.process} got it before it was sent`)
+  }
+  return findings
+}
+
+/** Messages that a transaction polled and had sent itself. */
+export const findOwnReads = (
+  operations: readonly LogOperation[],
+  partitions: ReadonlyMap<string, Partition>,
+): readonly Finding[] =>
+  operations
+    .filter(({ f }) => f === 'txn')
+    .flatMap((operation) =>
+      operation.parts.flatMap((part) =>
+        part.kind === 'send'
+          ? []
+          : part.messages
+              .map(([, value]) => partitions.get(part.partition)!.message(value))
+              .filter(({ sender }) => sender === operation)
+              .map((message) => ({
+                type: 'precommitted-read',
+                message,
+                operations: [operation],
+                why: 'the transaction that sent it also polled it',
+              })),
+      ),
+    )
+
+/** Acknowledged messages that nobody got, although a client must have passed them. */
+export const findMissing = (
+  partition: Partition,
+  sessions: readonly Session[],
+  step: () => void,
+): readonly Finding[] => {
+  const findings: Finding[] = []
+  for (const message of partition.messages.values()) {
+    if (!isAcknowledged(message) || message.poller !== undefined) continue
+    const missed = (test: (session: Session) => Finding | undefined): Finding | undefined => {
+      for (const session of sessions) {
+        step()
+        const finding = startsBefore(session, message) ? test(session) : undefined
+        if (finding !== undefined) return finding
+      }
+      return undefined
+    }
+    const finding =
+      missed((session) => findLost(message, session)) ??
+      missed((session) => findUnseen(message, session))
+    if (finding !== undefined) findings.push(finding)
+  }
+  return findings
+}
+
+/** A message that was polled, if a client later reached the end of the partition before it, and no client got it again. */
+export const findVanished = (
+  message: Message,
+  sessions: readonly Session[],
+  step: () => void,
+): readonly Finding[] => {
+  const { lastPoller, offset } = message
+  if (lastPoller === undefined) return []
+  step()
+  const { began, ended } =
+    sessions.find(
+      (one) =>
+        (one.ended?.start ?? -1) > lastPoller.end &&
+        (one.furthest?.offset ?? -1) < offset! &&
+        startsBefore(one, message),
+    ) ?? {}
+  if (ended === undefined) return []
+  const why = `process ${lastPoller.process} got it, and later process ${ended.process} reached the end of the partition without it`
+  return [{ type: 'vanished', message, operations: [lastPoller, began!, ended], why }]
+}
+
+const describeConfirmation = ({ sender, confirmation }: Message): string =>
+  sender === confirmation
+    ? 'it was acknowledged'
+    : `process ${confirmation!.process} got another message of its transaction`
+
+/** Whether a client had to get a message, if it got far enough. A message without a known offset may be anywhere. */
+const startsBefore = ({ start }: Session, { offset }: Message): boolean =>
+  start !== undefined && (offset === undefined ? start === 0 : start <= offset)
+
+const findLost = (message: Message, session: Session): Finding | undefined => {
+  const sender = message.sender!
+  const { furthest, latest, began } = session
+  if (message.offset !== undefined) {
+    if (furthest === undefined || furthest.offset <= message.offset) return undefined
+    return {
+      type: 'lost-write',
+      message,
+      operations: [sender, began!, furthest.poll],
+      why:
+        `it was acknowledged at offset ${message.offset}, and process ${furthest.poll.process}, which began at offset ` +
+        `${session.start}, got offset ${furthest.offset} and not this one`,
+    }
+  }
+  const later = latest?.message.sender
+  if (later === undefined || later.start < message.confirmation!.end) return undefined
+  return {
+    type: 'lost-write',
+    message,
+    operations: [sender, message.confirmation!, later, began!, latest!.poll],
+    why:
+      `${describeConfirmation(message)}, and process ${latest!.poll.process}, which read the partition from its beginning, got message ` +
+      `${latest!.message.value}, which was sent later, and not this one`,
+  }
+}
+
+const findUnseen = (message: Message, { ended, began }: Session): Finding | undefined =>
+  ended === undefined || ended.start < message.confirmation!.end
+    ? undefined
+    : {
+        type: 'unseen',
+        message,
+        operations: [message.sender!, message.confirmation!, began!, ended],
+        why: `${describeConfirmation(message)}, and process ${ended.process} reached the end of the partition without it`,
+      }
+
+/**
+ * Messages that a process sent one after the other and that are in another order in the log, and messages of others between
+ * those of one transaction.
+ */
+export const findDisorder = (
+  operations: readonly LogOperation[],
+  partitions: ReadonlyMap<string, Partition>,
+): { readonly disorder: readonly Finding[]; readonly mixed: readonly Finding[] } => {
+  const disorder: Finding[] = []
+  const mixed: Finding[] = []
+  const last = new Map<string, Message>()
+  for (const operation of operations) {
+    if (operation.type !== OK) continue
+    for (const part of operation.parts) {
+      if (part.kind !== 'send') continue
+      const partition = partitions.get(part.partition)!
+      const message = partition.message(part.message)
+      if (message.offset === undefined) continue
+      const session = `${operation.process} ${part.partition}`
+      const before = last.get(session)
+      last.set(session, message)
+      if (before === undefined) continue
+      const isInternal = before.sender === operation
+      const sights = [before, message].map((one) => one.sights[0]!.operation)
+      const finding = { message, operations: [before.sender!, operation, ...sights] }
+      if (message.offset < before.offset!)
+        disorder.push({
+          ...finding,
+          type: isInternal ? 'int-nonmonotonic-send' : 'nonmonotonic-send',
+          why:
+            `process ${operation.process} sent it after message ${before.value}, and it is at offset ${message.offset}, ` +
+            `before ${before.offset}`,
+        })
+      const between = partition.firstBetween(before.offset! + 1, message.offset)
+      if (isInternal && operation.f === 'txn' && between !== undefined)
+        mixed.push({
+          ...finding,
+          type: 'int-send-skip',
+          operations: [operation, ...sights, between.operation],
+          why: `message ${between.message.value} is between it and message ${before.value} of the same transaction`,
+        })
+    }
+  }
+  return { disorder, mixed }
+}

@@ -1,0 +1,34 @@
+/** Departures of a log from what it promises. Those of one type become one anomaly. */
+import type { Anomaly } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import { appendTo } from '../../core/maps.ts'
+import { show } from '../../core/model.ts'
+import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
+import type { Message } from './partitions.ts'
+import type { LogOperation } from './records.ts'
+
+export interface Finding {
+  readonly type: string
+  /** The message that is concerned. */
+  readonly message: Message
+  /** The operations that prove it. */
+  readonly operations: readonly LogOperation[]
+  /** The proof in words. */
+  readonly why: string
+}
+
+export const toAnomalies = (history: History, findings: readonly Finding[]): readonly Anomaly[] => {
+  const byType = new Map<string, Finding[]>()
+  for (const finding of findings) appendTo(byType, finding.type, finding)
+  return [...byType].map(([type, all]) => {
+    const [{ message, why, operations }] = all as [Finding]
+    const messages = [...new Set(all.map((one) => one.message))]
+    const names = messages.map(({ value }) => show(value))
+    const summary =
+      `${pluralize(messages.length, 'message')}: ${abbreviateList(names)}; message ${show(message.value)} of ` +
+      `partition ${message.partition.name}: ${why}`
+    const positions = operations.map(({ start }) => start)
+    const values = messages.map(({ value }) => value)
+    return makeAnomaly(history, type, summary, positions, values)
+  })
+}

@@ -1,0 +1,97 @@
+/**
+ * Whether a log with partitions keeps every acknowledged message, at one offset, and gives messages to its clients in order.
+ * The names are those of Jepsen's Kafka tests (jepsen.io/analyses: Redpanda 21.10.1, Bufstream 0.1.0).
+ *
+ * - `lost-write`: nobody got an acknowledged message, although a client got what is behind it.
+ * - `unseen`: nobody got an acknowledged message, although a client reached the end of the log.
+ * - `vanished`: the same for a message that clients had polled earlier, and never again.
+ * - `lost-commit`: a new member of the consumer group got a message before the group's committed offset.
+ * - `inconsistent-offsets`: two messages at one offset. `duplicate`: one message at two offsets.
+ * - `poll-skip`, `nonmonotonic-poll`: a client missed messages between two polls, or went back; with `int-`, within one.
+ * - `nonmonotonic-send`: two messages of one process are in the wrong order; with `int-`, of one operation.
+ * - `int-send-skip`: another message is between those of a transaction; a violation only if transactions are isolated.
+ * - `precommitted-read`: a transaction polled what it sent itself. `G1a`: a client got a message whose sending failed.
+ * - `G1c`: transactions polled messages of each other. `G0`: their messages are in a contradictory order, if isolated.
+ * - `unexpected`: a client got a message before it was sent.
+ *
+ * A message with an unknown outcome may be in the log or not, unless a client got another message of its transaction.
+ * Offsets may have gaps. O(n log n).
+ */
+import type { Checker, CheckerPlugin } from '../../core/checker.ts'
+import { type Chosen, defineOptions } from '../../shared/checker-options.ts'
+import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
+import { findLostCommits } from './commits.ts'
+import {
+  findContradictions,
+  findDisorder,
+  findMissing,
+  findOwnReads,
+  findVanished,
+} from './contents.ts'
+import { findCycles } from './cycles.ts'
+import { toAnomalies } from './findings.ts'
+import { collectPartitions, isAcknowledged } from './partitions.ts'
+import { readOperations } from './records.ts'
+import { followSessions } from './sessions.ts'
+
+const options = {
+  transactions: {
+    type: 'choice',
+    summary: 'whether messages of others may be between those of a transaction',
+    choices: ['interleaved', 'isolated'],
+    default: 'interleaved',
+  },
+} as const
+
+export const logWith = ({ transactions = 'interleaved' }: Chosen<typeof options>): Checker =>
+  defineChecker('log', (history, meter) => {
+    const step = (): void => meter.step()
+    const operations = readOperations(history, meter)
+    const partitions = collectPartitions(operations, step)
+    const messages = [...partitions.values()].flatMap((one) => [...one.messages.values()])
+    meter.hold(messages.length * 300)
+    const { sessions, findings } = followSessions(operations, partitions)
+    const { disorder, mixed } = findDisorder(operations, partitions)
+    const missing = [...partitions.values()].flatMap((partition) =>
+      findMissing(partition, sessions.get(partition.name) ?? [], step),
+    )
+    const polled = messages.filter(({ poller }) => poller !== undefined).length
+    const unread = messages.filter((one) => isAcknowledged(one) && one.poller === undefined).length
+    const open = unread - missing.length
+    return makeVerdict(
+      toAnomalies(history, [
+        ...missing,
+        ...messages.flatMap((one) =>
+          findVanished(one, sessions.get(one.partition.name) ?? [], step),
+        ),
+        ...findLostCommits(operations, partitions, step),
+        ...[...partitions.values()].flatMap(findContradictions),
+        ...findOwnReads(operations, partitions),
+        ...findings,
+        ...disorder,
+        ...findCycles(operations, partitions, transactions === 'isolated'),
+        ...(transactions === 'isolated' ? mixed : []),
+      ]),
+      [
+        open === 0
+          ? undefined
+          : `nobody got ${open} acknowledged messages, but no client is known to have passed them`,
+      ],
+      {
+        sent: messages.filter(({ sender }) => sender !== undefined).length,
+        acknowledged: messages.filter(isAcknowledged).length,
+        polled,
+        missing: missing.length,
+        'int-send-skip': mixed.length,
+      },
+      polled === 0 && missing.length === 0 ? 'nobody got a message' : undefined,
+    )
+  })
+
+export const log: Checker = logWith({})
+
+export default {
+  summary: 'every acknowledged message is in the log once, and clients get messages in order',
+  check: log,
+  configurable: defineOptions(options, logWith),
+} satisfies CheckerPlugin

@@ -1,0 +1,234 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { lines, only } from '../../testing/histories.ts'
+import { correctLogs, logAnomalies, logHistories } from '../../testing/log.ts'
+import { log, logWith } from './index.ts'
+
+const numRuns = Number(process.env.SCHISM_RUNS ?? 3000)
+const seed = 20261223
+const judge = (...text: readonly string[]): Verdict => log(lines(...text), unlimited)
+const found = (verdict: Verdict): readonly Anomaly[] =>
+  verdict.valid === false ? verdict.anomalies : []
+
+/** Sends messages to partition 0, which are acknowledged without an offset, or with one: `[5, 1]`. */
+const send = (process: number, ...messages: readonly unknown[]): string[] =>
+  messages.flatMap((message) => [
+    `${process} invoke send [["send", 0, ${Array.isArray(message) ? message[1] : message}]]`,
+    `${process} ok send [["send", 0, ${JSON.stringify(message)}]]`,
+  ])
+const assign = (process: number, from: number): string[] => [
+  `${process} invoke assign [[0, ${from}]]`,
+  `${process} ok assign [[0, ${from}]]`,
+]
+/** Polls partition 0: offsets and messages. */
+const poll = (process: number, ...messages: readonly (readonly [number, number])[]): string[] => [
+  `${process} invoke poll [["poll", null]]`,
+  `${process} ok poll [["poll", {"0": ${JSON.stringify(messages)}}]]`,
+]
+/** One transaction on partition 0. */
+const txn = (process: number, ...parts: readonly unknown[]): string[] => [
+  `${process} invoke txn ${JSON.stringify(parts)}`,
+  `${process} ok txn ${JSON.stringify(parts)}`,
+]
+
+const subscribe = ['1 invoke subscribe [0]', '1 ok subscribe [0]']
+const commit = (process: number, offset: number, outcome = 'ok'): string[] => [
+  `${process} invoke commit [[0, ${offset}]]`,
+  `${process} ${outcome} commit [[0, ${offset}]]`,
+]
+
+const departures: Readonly<Record<string, readonly string[]>> = {
+  vanished: [...send(0, 1), ...poll(1, [4, 1]), ...assign(2, 0), ...poll(2)],
+  'lost-commit': [
+    ...send(0, 1),
+    ...commit(2, 3),
+    ...commit(2, 5),
+    ...subscribe,
+    ...poll(1, [4, 1]),
+  ],
+  'lost-write': [...send(0, 1, 2), ...assign(1, 0), ...poll(1, [4, 2])],
+  unseen: [...send(0, 1), ...assign(1, 0), ...poll(1)],
+  'inconsistent-offsets': [...send(0, 1, 2), ...poll(1, [4, 1]), ...poll(2, [4, 2])],
+  duplicate: [...send(0, 1), ...poll(1, [4, 1], [5, 1])],
+  'poll-skip': [
+    ...send(0, 1, 2, 3),
+    ...poll(1, [1, 1], [2, 2]),
+    ...poll(2, [1, 1]),
+    ...poll(2, [3, 3]),
+  ],
+  'int-poll-skip': [...send(0, 1, 2, 3), ...poll(1, [1, 1], [2, 2]), ...poll(2, [1, 1], [3, 3])],
+  'nonmonotonic-poll': [...send(0, 1), ...poll(1, [1, 1]), ...poll(1, [1, 1])],
+  'int-nonmonotonic-poll': [...send(0, 1, 2), ...poll(1, [1, 1], [2, 2], [1, 1])],
+  'nonmonotonic-send': [...send(0, [2, 1], [1, 2]), ...poll(1, [1, 2], [2, 1])],
+  'int-nonmonotonic-send': [
+    ...txn(0, ['send', 0, [2, 1]], ['send', 0, [1, 2]]),
+    ...poll(1, [1, 2], [2, 1]),
+  ],
+  'precommitted-read': txn(0, ['send', 0, [1, 1]], ['poll', { 0: [[1, 1]] }]),
+  G1c: [
+    '0 invoke txn [["send", 0, 1], ["poll", null]]',
+    '1 invoke txn [["send", 1, 2], ["poll", null]]',
+    '0 ok txn [["send", 0, [0, 1]], ["poll", {"1": [[0, 2]]}]]',
+    '1 ok txn [["send", 1, [0, 2]], ["poll", {"0": [[0, 1]]}]]',
+  ],
+  G1a: [
+    ...['0 invoke send [["send", 0, 1]]', '0 fail send [["send", 0, 1]] !refused'],
+    ...poll(1, [1, 1]),
+  ],
+  unexpected: [...poll(1, [1, 1]), ...send(0, 1)],
+}
+
+describe('a log departs from its promise with', () => {
+  test.each(Object.entries(departures))('%s', (type, text) => {
+    expect(found(judge(...text)).map((anomaly) => anomaly.type)).toEqual([type])
+  })
+
+  test('int-send-skip, if its transactions are isolated', () => {
+    const history = lines(
+      ...txn(0, ['send', 0, [1, 1]], ['send', 0, [3, 3]]),
+      ...send(1, [2, 2]),
+      ...poll(1, [1, 1], [2, 2], [3, 3]),
+    )
+    expect(log(history, unlimited)).toMatchObject({ valid: true, stats: { 'int-send-skip': 1 } })
+    expect(logWith({ transactions: 'isolated' })(history, unlimited)).toMatchObject({
+      anomalies: [{ type: 'G0' }, { type: 'int-send-skip', ops: [0, 2], elements: [3] }],
+    })
+  })
+
+  test('G0, if its transactions are isolated', () => {
+    const history = lines(
+      '0 invoke txn [["send", 0, 1], ["send", 1, 2]]',
+      '1 invoke txn [["send", 0, 3], ["send", 1, 4]]',
+      '0 ok txn [["send", 0, [0, 1]], ["send", 1, [1, 2]]]',
+      '1 ok txn [["send", 0, [1, 3]], ["send", 1, [0, 4]]]',
+      ...assign(2, 0),
+      '2 invoke poll [["poll", null]]',
+      '2 ok poll [["poll", {"0": [[0, 1], [1, 3]], "1": [[0, 4], [1, 2]]}]]',
+    )
+    expect(log(history, unlimited).valid).toBe(true)
+    expect(logWith({ transactions: 'isolated' })(history, unlimited)).toMatchObject({
+      anomalies: [{ type: 'G0', ops: [0, 1] }],
+    })
+  })
+
+  test('half of a transaction whose outcome is unknown', () => {
+    const torn = ['invoke', 'info'].map((type) => `0 ${type} txn [["send", 0, 1], ["send", 0, 2]]`)
+    expect(found(judge(...torn, ...assign(1, 0), ...poll(1, [0, 1]), ...poll(1)))).toMatchObject([
+      { type: 'unseen', elements: [2] },
+    ])
+  })
+
+  test('a poll in a transaction that failed', () => {
+    const verdict = judge(
+      '0 invoke txn [["send", 0, 1], ["poll", null]]',
+      '0 fail txn [["send", 0, 1], ["poll", {"0": [[0, 1]]}]] !aborted',
+    )
+    expect(found(verdict)).toMatchObject([{ type: 'G1a' }, { type: 'precommitted-read' }])
+  })
+
+  test('a proof that names the operations', () => {
+    expect(found(judge(...departures['lost-write']!))).toEqual([
+      {
+        type: 'lost-write',
+        ops: [0, 2, 4, 6],
+        elements: [1],
+        summary:
+          '1 message: 1; message 1 of partition 0: it was acknowledged, and process 1, which read the partition ' +
+          'from its beginning, got message 2, which was sent later, and not this one',
+      },
+    ])
+  })
+})
+
+describe('a log keeps its promise', () => {
+  const unknown = ['0 invoke send [["send", 0, 1]]', '0 info send [["send", 0, 1]] !timeout']
+
+  test('if a message with an unknown outcome is missing, or there', () => {
+    const rest = [...send(2, 2), ...assign(1, 0)]
+    expect(judge(...unknown, ...rest, ...poll(1, [7, 2])).valid).toBe(true)
+    expect(judge(...unknown, ...rest, ...poll(1, [6, 1], [7, 2])).valid).toBe(true)
+  })
+
+  test('if a client begins behind messages, or again after an error', () => {
+    const sent = [...send(0, 1, 2, 3), ...poll(2, [1, 1], [2, 2], [3, 3])]
+    expect(judge(...sent, ...assign(1, 3), ...poll(1, [3, 3])).valid).toBe(true)
+    const error = ['1 invoke poll [["poll", null]]', '1 fail poll [["poll", null]] !timeout']
+    expect(judge(...sent, ...poll(1, [3, 3]), ...error, ...poll(1, [1, 1])).valid).toBe(true)
+  })
+
+  test('if a group divides the partitions anew', () => {
+    const text = [...send(0, 1), '1 invoke subscribe [0]', '1 ok subscribe [0]']
+    expect(judge(...text, ...poll(1, [1, 1]), ...poll(1, [1, 1])).valid).toBe(true)
+    const again = ['poll', { 0: [[1, 1]] }]
+    expect(judge(...text, ...txn(1, again, again)).valid).toBe(true)
+  })
+
+  test.each(
+    Object.entries({
+      'begins at the committed offset': [...commit(2, 4), ...subscribe],
+      'subscribed before the commit': [...subscribe, ...commit(2, 5)],
+      'follows a commit with an unknown outcome': [...commit(2, 5, 'info'), ...subscribe],
+      'follows a commit that moved back': [...commit(2, 5), ...commit(2, 4), ...subscribe],
+      'may follow a late commit': [...commit(3, 4, 'info'), ...commit(2, 5), ...subscribe],
+    }),
+  )('if a member of the group %s', (_, text) => {
+    expect(judge(...send(0, 1), ...text, ...poll(1, [4, 1])).valid).toBe(true)
+  })
+})
+
+describe('a log is unknown', () => {
+  test('if nobody got far enough to miss a message', () => {
+    expect(judge(...send(0, 1, 2), ...poll(1, [1, 1]))).toMatchObject({
+      valid: 'unknown',
+      reason: 'nobody got 1 acknowledged messages, but no client is known to have passed them',
+    })
+  })
+
+  test('if nobody got a message, or one was sent twice', () => {
+    expect(judge(...send(0, 1))).toMatchObject({ valid: 'unknown', code: 'vacuous' })
+    expect(judge(...send(0, 1, 1))).toMatchObject({ valid: 'unknown' })
+  })
+})
+
+test('the checker finds what the definitions find', () => {
+  fc.assert(
+    fc.property(logHistories, (history) => {
+      const verdict = logWith({ transactions: 'isolated' })(history, unlimited)
+      const isCycle = ({ type }: Anomaly): boolean => type === 'G0' || type === 'G1c'
+      const types = Object.fromEntries(
+        found(verdict)
+          .filter((one) => !isCycle(one))
+          .map(({ type, elements }) => [type, elements!.toSorted()]),
+      )
+      const { cycle, ...others } = logAnomalies(history)
+      expect(types).toEqual(others)
+      expect(found(verdict).some(isCycle)).toBe(cycle !== undefined)
+    }),
+    { numRuns, seed },
+  )
+})
+
+test('a correct log is never a violation', () => {
+  fc.assert(
+    fc.property(correctLogs, (history) => {
+      expect(found(log(history, unlimited))).toEqual([])
+    }),
+    { numRuns, seed },
+  )
+})
+
+test('the operations of a proof depart by themselves', () => {
+  fc.assert(
+    fc.property(logHistories, (history) => {
+      const anomalies = found(log(history, unlimited))
+      // Without the other operations, such a message would be elsewhere.
+      fc.pre(!anomalies.some(({ type }) => ['duplicate', 'inconsistent-offsets'].includes(type)))
+      for (const { type, ops } of anomalies)
+        expect(Object.keys(logAnomalies(only(history, ops)))).toContain(
+          type === 'G1c' ? 'cycle' : type,
+        )
+    }),
+    { numRuns, seed },
+  )
+})

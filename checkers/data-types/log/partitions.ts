@@ -1,0 +1,143 @@
+/** What all operations together say about the partitions of a log: where each message is, and what is at each offset. */
+import { FAIL, OK } from '../../core/history/history.ts'
+import { NotInModel, type Primitive } from '../../core/model.ts'
+import type { LogOperation } from './records.ts'
+
+/** An operation that saw a message at an offset. */
+export interface Sight {
+  readonly offset: number
+  readonly message: Message
+  readonly operation: LogOperation
+}
+
+export class Message {
+  /** The operation that sent it. */
+  sender: LogOperation | undefined
+  /** The first and the last operation that polled it. */
+  poller: LogOperation | undefined
+  lastPoller: LogOperation | undefined
+  /** The operation that proves it committed: its acknowledged send, or the first poll of any message of its transaction. */
+  confirmation: LogOperation | undefined
+  /** The first sight at each of its offsets; a correct log has one. */
+  readonly sights: Sight[] = []
+
+  constructor(
+    readonly partition: Partition,
+    readonly value: Primitive,
+  ) {}
+
+  get offset(): number | undefined {
+    return this.sights[0]?.offset
+  }
+}
+
+export class Partition {
+  readonly messages = new Map<Primitive, Message>()
+  /** The first message seen at each offset. */
+  readonly first = new Map<number, Sight>()
+  /** Other messages seen at the same offsets. */
+  readonly conflicts: (readonly [Sight, Sight])[] = []
+  private all: Float64Array | undefined
+  private polled: Float64Array | undefined
+
+  constructor(readonly name: string) {}
+
+  message(value: Primitive): Message {
+    const known = this.messages.get(value)
+    if (known !== undefined) return known
+    const message = new Message(this, value)
+    this.messages.set(value, message)
+    return message
+  }
+
+  see(message: Message, offset: number, operation: LogOperation): void {
+    if (message.sights.some((sight) => sight.offset === offset)) return
+    const sight = { offset, message, operation }
+    message.sights.push(sight)
+    const first = this.first.get(offset)
+    if (first === undefined) this.first.set(offset, sight)
+    else this.conflicts.push([first, sight])
+  }
+
+  /** What is first seen from one offset up to another one, without it. */
+  firstBetween(from: number, to: number): Sight | undefined {
+    this.all ??= sortedOffsets([...this.first.values()])
+    return this.find(this.all, from, to)
+  }
+
+  /** The same, but only of messages that an operation polled. */
+  firstPolledBetween(from: number, to: number): Sight | undefined {
+    this.polled ??= sortedOffsets(
+      [...this.first.values()].filter(({ message }) => message.poller !== undefined),
+    )
+    return this.find(this.polled, from, to)
+  }
+
+  private find(offsets: Float64Array, from: number, to: number): Sight | undefined {
+    let low = 0
+    let high = offsets.length
+    while (low < high) {
+      const middle = (low + high) >> 1
+      if (offsets[middle]! < from) low = middle + 1
+      else high = middle
+    }
+    const offset = offsets[low]
+    return offset !== undefined && offset < to ? this.first.get(offset) : undefined
+  }
+}
+
+const sortedOffsets = (sights: readonly Sight[]): Float64Array =>
+  Float64Array.from(sights, ({ offset }) => offset).sort()
+
+/** @throws NotInModel if a message was sent twice, because its copies could not be told apart */
+export const collectPartitions = (
+  operations: readonly LogOperation[],
+  step: () => void,
+): ReadonlyMap<string, Partition> => {
+  const partitions = new Map<string, Partition>()
+  const partitionOf = (name: string): Partition => {
+    const partition = partitions.get(name) ?? new Partition(name)
+    partitions.set(name, partition)
+    return partition
+  }
+  for (const operation of operations)
+    for (const part of operation.parts) {
+      step()
+      const partition = partitionOf(part.partition)
+      if (part.kind === 'send') {
+        const message = partition.message(part.message)
+        if (message.sender !== undefined)
+          throw new NotInModel(
+            `message ${part.message} was sent twice to partition ${part.partition}: expected different messages`,
+          )
+        message.sender = operation
+        if (operation.type === OK && part.offset !== undefined)
+          partition.see(message, part.offset, operation)
+      } else
+        for (const [offset, value] of part.messages) {
+          step()
+          const message = partition.message(value)
+          message.poller ??= operation
+          message.lastPoller = operation
+          partition.see(message, offset, operation)
+        }
+    }
+  for (const operation of operations) confirmMessages(operation, partitions)
+  return partitions
+}
+
+const confirmMessages = (
+  sender: LogOperation,
+  partitions: ReadonlyMap<string, Partition>,
+): void => {
+  if (sender.type === FAIL || (sender.type !== OK && sender.f !== 'txn')) return
+  const messages = sender.parts.flatMap((part) =>
+    part.kind === 'send' ? [partitions.get(part.partition)!.message(part.message)] : [],
+  )
+  const pollers = messages.flatMap(({ poller }) => poller ?? []).sort((a, b) => a.end - b.end)
+  for (const message of messages) message.confirmation = sender.type === OK ? sender : pollers[0]
+}
+
+export const isAcknowledged = ({ confirmation }: Message): boolean => confirmation !== undefined
+
+export const isAborted = ({ sender }: Message): boolean => sender?.type === FAIL

@@ -1,0 +1,309 @@
+/**
+ * The checkers of shared/rules.ts. Each is compared with an oracle that enumerates what a correct system could answer, and has one
+ * history for each anomaly.
+ */
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { type Checker, unlimited } from '../core/checker.ts'
+import { type EventInput, History } from '../core/history/history.ts'
+import directory from '../models/directory.ts'
+import { linearizable } from '../strong-consistency/linearizable/index.ts'
+import { only } from '../testing/histories.ts'
+import { runsOf } from '../testing/runs.ts'
+import { typesOf } from '../testing/verdicts.ts'
+import { deliveryWith } from './delivery.ts'
+import { fileContentsWith } from './file-contents.ts'
+import { jobOutputWith } from './job-output.ts'
+import { sagaOutcomeWith } from './saga-outcome.ts'
+import { watchOrder } from './watch-order.ts'
+
+type Outcome = 'ok' | 'fail' | 'info'
+type Op = readonly [f: string, value: unknown, outcome?: Outcome]
+
+/** The operations of a round are concurrent. Events are a second apart. */
+const inRounds = (...rounds: readonly (readonly Op[])[]): History => {
+  let fresh = 100
+  const events = rounds.flatMap((round) => {
+    const ends = round.map(([f, value, type = 'ok'], nth) => ({
+      process: type === 'info' ? fresh++ : nth,
+      type,
+      f,
+      value,
+    }))
+    return [...ends.map((end) => ({ ...end, type: 'invoke' as const })), ...ends]
+  })
+  return History.from(events.map((event, nth): EventInput => ({ ...event, time: nth * 1e9 })))
+}
+
+/** The anomalies, or else the verdict. Each proof must show its anomaly by itself. */
+const judge = (check: Checker, history: History): string => {
+  const verdict = check(history, unlimited)
+  if (verdict.valid !== false) return String(verdict.valid)
+  for (const { type, ops } of verdict.anomalies)
+    expect(typesOf(check(only(history, ops), unlimited))).toContain(type)
+  return typesOf(verdict).join()
+}
+const inTurn = (check: Checker, ...ops: readonly Op[]): string =>
+  judge(check, inRounds(...ops.map((op) => [op])))
+const isAccepted = (verdict: string): boolean => ['true', 'unknown'].includes(verdict)
+
+const orders = <T>(items: readonly T[]): T[][] =>
+  items.length === 0
+    ? [[]]
+    : items.flatMap((item, at) => orders(items.toSpliced(at, 1)).map((rest) => [item, ...rest]))
+const subsets = <T>(items: readonly T[]): T[][] =>
+  items.reduce<T[][]>((all, item) => all.flatMap((some) => [some, some.concat([item])]), [[]])
+
+const outcome = fc.constantFrom<Outcome>('ok', 'ok', 'ok', 'fail', 'info')
+const runs = { numRuns: runsOf(1500) }
+
+describe('file-contents', () => {
+  const relaxed = fileContentsWith({ appends: 'at-least-once', staleMs: 0 })
+  const append: Op = ['append', { record: 1, size: 2, offset: 2 }]
+  const write = (record: number, how?: Outcome): Op => [
+    'write',
+    { record, size: 2, offset: 0 },
+    how ?? 'ok',
+  ]
+
+  test('a retried append may leave a copy, unless appends are exactly-once', () => {
+    const ops: Op[] = [append, ['read', [1, 1, 1, 1]], ['read', [null, null, 1, 1]]]
+    expect(inTurn(relaxed, ...ops)).toBe('true')
+    expect(inTurn(fileContentsWith({ appends: 'exactly-once', staleMs: 0 }), ...ops)).toBe(
+      'duplicated',
+    )
+  })
+
+  test('a record must be whole at its offset, unless the read may be stale', () => {
+    expect(inTurn(relaxed, append, ['read', [1, 1, 1]])).toBe('lost')
+    expect(
+      inTurn(fileContentsWith({ appends: 'at-least-once', staleMs: 1500 }), append, ['read', []]),
+    ).toBe('unknown')
+    expect(inTurn(relaxed, ['read', [1]], append)).toBe('phantom')
+  })
+
+  test('concurrent writes may mix, but alike for all readers', () => {
+    const thenRead = (second: Op, ...reads: number[][]) =>
+      judge(relaxed, inRounds([write(1), second], ...reads.map((cells): Op[] => [['read', cells]])))
+    expect(thenRead(write(2), [1, 2], [1, 2])).toBe('true')
+    expect(thenRead(write(2), [1, 2], [2, 2])).toBe('inconsistent')
+    expect(thenRead(write(2, 'info'), [1, 2], [2, 2])).toBe('true')
+  })
+
+  test('accepts a read exactly if some order of the writes explains each cell', () => {
+    const drawn = fc.array(
+      fc.record({
+        offset: fc.nat(1),
+        size: fc.integer({ min: 1, max: 2 }),
+        round: fc.nat(1),
+        how: outcome,
+      }),
+      { maxLength: 3 },
+    )
+    fc.assert(
+      fc.property(
+        drawn,
+        fc.array(fc.constantFrom(null, 0, 0, 1, 1, 2), { maxLength: 3 }),
+        (some, cells) => {
+          const writes = some.map((one, record) => ({ ...one, record }))
+          const executions = subsets(writes)
+            .filter((done) =>
+              writes.every(
+                (one) => one.how === 'info' || done.includes(one) === (one.how === 'ok'),
+              ),
+            )
+            .flatMap(orders)
+            .filter((order) =>
+              order.every((one, at) =>
+                order.slice(at).every((later) => later.how === 'info' || later.round >= one.round),
+              ),
+            )
+          const isPossible = [0, 1, 2].every((cell) =>
+            executions.some(
+              (order) =>
+                order.findLast(({ offset, size }) => offset <= cell && cell < offset + size)
+                  ?.record === (cells[cell] ?? undefined),
+            ),
+          )
+          const rounds = [0, 1].map((nth) =>
+            writes.filter(({ round }) => round === nth).map((one): Op => ['write', one, one.how]),
+          )
+          expect(isAccepted(judge(relaxed, inRounds(...rounds, [['read', cells]])))).toBe(
+            isPossible,
+          )
+        },
+      ),
+      runs,
+    )
+  })
+})
+
+describe('delivery', () => {
+  const check = deliveryWith({ delivery: 'exactly-once', graceMs: 0 })
+  const commits: Op[] = [
+    ['commit', { id: 1 }],
+    ['commit', { id: 2 }],
+  ]
+
+  test.each([
+    [[1, 2], [1, 2], 'true'],
+    [[1, 2], [1], 'undelivered'],
+    [[1, 2], [2, 1], 'reordered'],
+    [[1, 2], [1, 2, 1], 'duplicated'],
+    [[1, 2], [1, 2, 3], 'phantom'],
+    [[2, 1], [2, 1], 'reordered'],
+    [[1, 2, 2], [1, 2], 'duplicated'],
+    [[1], [1], 'lost,undelivered'],
+  ])('committed %j and delivered %j: %s', (committed, delivered, expected) => {
+    expect(inTurn(check, ...commits, ['read', { committed, delivered }])).toBe(expected)
+  })
+
+  test('at-least-once allows duplicates, and a message may be under way during the grace period', () => {
+    const lenient = deliveryWith({ delivery: 'at-least-once', graceMs: 9000 })
+    expect(inTurn(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1, 2, 1] }])).toBe(
+      'true',
+    )
+    expect(inTurn(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1] }])).toBe(
+      'unknown',
+    )
+  })
+
+  test('accepts a final state exactly if both lists are one possible order of the commits', () => {
+    const ids = fc.uniqueArray(fc.nat(2), { maxLength: 3 })
+    fc.assert(
+      fc.property(
+        fc.array(outcome, { maxLength: 3 }),
+        ids,
+        fc.option(fc.array(fc.nat(2), { maxLength: 3 }), { freq: 2 }),
+        (hows, committed, other) => {
+          const delivered = other ?? committed
+          const isPossible = subsets([...hows.keys()])
+            .filter((done) =>
+              hows.every((how, id) => how === 'info' || done.includes(id) === (how === 'ok')),
+            )
+            .flatMap(orders)
+            .some((order) => order.join() === committed.join() && order.join() === delivered.join())
+          const read: Op = ['read', { committed, delivered }]
+          const history = inRounds(
+            hows.map((how, id): Op => ['commit', { id }, how]),
+            [read],
+            [read],
+          )
+          expect(judge(check, history) === 'true').toBe(isPossible)
+        },
+      ),
+      runs,
+    )
+  })
+})
+
+describe('job-output', () => {
+  const submit: Op = ['submit', ['a b', 'a']]
+  const done = (...output: unknown[]): Op => ['read', { state: 'done', output }]
+
+  test('accepts the lines of a sequential run in any order, and no other lines', () => {
+    for (const lines of subsets([
+      ['a', 1],
+      ['a', 1],
+      ['a', 2],
+      ['b', 1],
+    ]).flatMap(orders))
+      expect(inTurn(jobOutputWith(0), submit, done(...lines))).toBe(
+        ['a,2,b,1', 'b,1,a,2'].includes(lines.join()) ? 'true' : 'wrong-output',
+      )
+  })
+
+  test('an accepted job must exist and finish', () => {
+    expect(inTurn(jobOutputWith(0), submit, ['read', { state: 'unknown' }])).toBe('lost')
+    expect(inTurn(jobOutputWith(0), ['submit', [], 'info'], ['read', { state: 'unknown' }])).toBe(
+      'true',
+    )
+    expect(inTurn(jobOutputWith(0), ['submit', [], 'fail'], done())).toBe('phantom')
+    expect(inTurn(jobOutputWith(500), submit, ['read', { state: 'running' }])).toBe('unfinished')
+    expect(inTurn(jobOutputWith(5000), submit, ['read', { state: 'running' }])).toBe('unknown')
+  })
+
+  test('a value of another shape is unknown, with its place', () => {
+    expect(jobOutputWith(0)(inRounds([['read', 7]]), unlimited)).toMatchObject({
+      reason: expect.stringMatching(/operation 0: .*\{state, output\}/),
+    })
+  })
+})
+
+describe('saga-outcome', () => {
+  const check = sagaOutcomeWith(0)
+
+  test('of all final states of two steps, accepts those that a saga can reach', () => {
+    const counts = [0, 1, 2].flatMap((done) => [0, 1, 2].map((undone) => [done, undone]))
+    const accepted = ['unknown', 'running', 'completed', 'compensated'].flatMap((state) =>
+      counts
+        .flatMap((first) => counts.map((second) => [first, second]))
+        .filter((steps) => isAccepted(inTurn(check, ['start', {}], ['read', { state, steps }])))
+        .map((steps) => `${state} ${steps.join(' ')}`),
+    )
+    expect(accepted).toEqual([
+      'completed 1,0 1,0',
+      ...['0,0 0,0', '0,0 1,1', '1,1 0,0', '1,1 1,1'].map((steps) => `compensated ${steps}`),
+    ])
+  })
+
+  test('a coordinator that gives up every saga is not called valid', () => {
+    const judge = (...states: readonly string[]) => {
+      const events = states.flatMap((state, key) => {
+        const status = { state, steps: [state === 'completed' ? [1, 0] : [0, 0]] }
+        return Object.entries({ start: { refusedAt: null }, read: status }).flatMap(([f, value]) =>
+          (['invoke', 'ok'] as const).map((type) => ({ process: 0, type, f, key, value })),
+        )
+      })
+      const history = History.from(events.map((event, index) => ({ ...event, index, time: index })))
+      return check(history, unlimited).valid
+    }
+    const givenUp = Array<string>(20).fill('compensated')
+    expect([judge(...givenUp), judge(...givenUp, 'completed')]).toEqual(['unknown', true])
+  })
+
+  test('an outcome is final, and no step outlives a forgotten saga', () => {
+    const read = (state: string, undone: number): Op => ['read', { state, steps: [[1, undone]] }]
+    expect(inTurn(check, ['start', {}], read('completed', 0), read('compensated', 1))).toBe(
+      'changed-outcome',
+    )
+    expect(inTurn(check, ['start', {}, 'info'], read('unknown', 0), read('unknown', 0))).toBe(
+      'uncompensated',
+    )
+  })
+})
+
+test('watch-order accepts a session exactly if a cache that notifications empty is never stale', () => {
+  const steps = fc.array(
+    fc.record({ value: fc.nat(1), isNotified: fc.boolean(), isNew: fc.boolean() }),
+    { minLength: 1, maxLength: 5 },
+  )
+  fc.assert(
+    fc.property(steps, (all) => {
+      let [session, notifications, cached, isStale] = [0, 0, -1, false]
+      const reads = all.map(({ value, isNotified, isNew }): Op => {
+        if (isNew) [session, notifications, cached] = [session + 1, 0, -1]
+        if (isNotified) [notifications, cached] = [notifications + 1, -1]
+        isStale ||= cached !== -1 && cached !== value
+        cached = value
+        return ['read', { value, session, notifications }]
+      })
+      expect(inTurn(watchOrder, ...reads)).toBe(isStale ? 'late-notification' : 'true')
+    }),
+    runs,
+  )
+})
+
+test.each([
+  [{ a: 1 }, true],
+  [{ b: 1 }, true],
+  [{ a: 1, b: 1 }, false],
+  [{}, false],
+])('after a rename of unknown outcome, the directory %j is valid: %s', (names, valid) => {
+  const history = inRounds(
+    [['create', ['a', 1]]],
+    [['rename', ['a', 'b'], 'info']],
+    [['list', names]],
+  )
+  expect(linearizable(directory)(history, unlimited).valid).toBe(valid)
+})

@@ -1,0 +1,124 @@
+/**
+ * Whether sagas are atomic in the end: "either all the transactions in a saga are successfully completed or compensating
+ * transactions are run to amend a partial execution" (Garcia-Molina and Salem, "Sagas", 1987). Each key is one saga. A read asks
+ * the coordinator for the state, and afterwards each service how often it has done and undone its step.
+ *
+ * - `incomplete`: the saga is completed, but a step is not done, is undone, or had to be refused.
+ * - `uncompensated`: the saga is compensated, but a step is still done; or a step is done, and the coordinator has no such saga.
+ * - `duplicated`: a step was done twice, or undone more often than done.
+ * - `changed-outcome`: one read found the saga completed, and another one compensated.
+ * - `lost`, `phantom`, `unfinished`: as for jobs.
+ *
+ * O(reads × steps).
+ */
+import type { Checker, CheckerPlugin } from '../core/checker.ts'
+import type { Key } from '../core/history/history.ts'
+import { defineOptions } from '../shared/checker-options.ts'
+import { checkLifetime, graceOption } from '../shared/lifetime.ts'
+import { defineRules, GRACE_MS, type KeyHistory, type Step } from '../shared/rules.ts'
+
+const states = ['unknown', 'running', 'completed', 'compensated'] as const
+
+export interface SagaStatus {
+  readonly state: (typeof states)[number]
+  readonly steps: readonly (readonly [done: number, undone: number])[]
+}
+
+export type SagaCall =
+  /** The service of the step `refusedAt`, counted from 0, refuses it. Then the saga must be compensated. */
+  | {
+      readonly f: 'start'
+      readonly key?: Key
+      readonly value: { readonly refusedAt: number | null }
+    }
+  | { readonly f: 'read'; readonly key?: Key; readonly value: SagaStatus | null }
+
+const isStatus = ({ state, steps }: SagaStatus): boolean =>
+  states.includes(state) && Array.isArray(steps) && steps.every(Array.isArray)
+
+/** Whether a step is done and not undone. */
+export const hasEffect = ({ steps }: SagaStatus): boolean =>
+  steps.some(([done, undone]) => done > undone)
+
+/** A coordinator may compensate any saga. If it does so with this many and completes none, the run has tested nothing. */
+const MOST_GIVEN_UP = 20
+
+export const sagaOutcomeWith = (graceMs: number): Checker =>
+  Object.assign<Checker, Checker>(
+    (history, limits) => {
+      const ended = { completed: 0, givenUp: 0 }
+      const verdict = checkSagas(graceMs, ended)(history, limits)
+      if (verdict.valid !== true || ended.completed > 0 || ended.givenUp < MOST_GIVEN_UP)
+        return verdict
+      const reason = `vacuous: no saga completed; ${ended.givenUp} were compensated although no service had to refuse`
+      return { ...verdict, valid: 'unknown', reason, code: 'vacuous' }
+    },
+    checkSagas(graceMs, { completed: 0, givenUp: 0 }),
+  )
+
+/** @param ended is updated with each saga */
+const checkSagas = (graceMs: number, ended: { completed: number; givenUp: number }): Checker =>
+  defineRules<SagaCall>(
+    'saga-outcome',
+    { start: ['any value', () => true], read: ['{state, steps: [[done, undone], …]}', isStatus] },
+    (saga) => {
+      const { reads, updates, report, name, isOverdue } = saga
+      for (const read of reads) checkSteps(saga, read)
+      const [completed, compensated] = states
+        .slice(2)
+        .map((state) => reads.find(({ value }) => value.state === state))
+      if (completed) ended.completed++
+      if (compensated && updates.every(({ value }) => value.refusedAt === null)) ended.givenUp++
+      if (completed && compensated)
+        report(
+          'changed-outcome',
+          `${name(completed)} found the saga completed, and ${name(compensated)} compensated`,
+          completed,
+          compensated,
+        )
+      const [first, last] = [reads.find(({ value }) => hasEffect(value)), reads.at(-1)]
+      const isOrphan = last?.value.state === 'unknown' && hasEffect(last.value)
+      if (isOrphan && isOverdue(first!, last, graceMs))
+        report(
+          'uncompensated',
+          `${name(last)} still found a step done, and the coordinator has no such saga`,
+          ...updates,
+          first,
+          last,
+        )
+      return (
+        checkLifetime(saga, 'saga', graceMs) ??
+        (isOrphan ? 'no read shows how the saga ended' : undefined)
+      )
+    },
+  )
+
+const checkSteps = (
+  { updates, report, name, meter }: KeyHistory<SagaCall>,
+  read: Step<SagaStatus>,
+): void => {
+  const { state, steps } = read.value
+  for (const [nth, [done, undone]] of steps.entries()) {
+    meter.step()
+    const complain = (type: string): void =>
+      report(
+        type,
+        `${name(read)} found the saga ${state}, and step ${nth} done ${done}× and undone ${undone}×`,
+        ...updates,
+        read,
+      )
+    if (done > 1 || undone > done) complain('duplicated')
+    else if (
+      state === 'completed' &&
+      (done === undone || updates.some(({ value }) => value.refusedAt === nth))
+    )
+      complain('incomplete')
+    else if (state === 'compensated' && done > undone) complain('uncompensated')
+  }
+}
+
+export default {
+  summary: 'every saga ends with all its steps done, or with all of them compensated',
+  check: sagaOutcomeWith(GRACE_MS),
+  configurable: defineOptions(graceOption, (given) => sagaOutcomeWith(given['grace-ms'])),
+} satisfies CheckerPlugin

@@ -1,0 +1,164 @@
+/**
+ * Describes each type of anomaly of a set in one sentence, with the fewest operations that prove it for one
+ * element: for a lost one its add and the last read that had to hold it.
+ */
+import type { Anomaly } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import { show } from '../../core/model.ts'
+import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
+import { type ElementFates, NEVER } from './element-fates.ts'
+import type { Gap } from './final-gaps.ts'
+
+/** Numbers of the elements of each kind, in the order of their first appearance. */
+export interface Groups {
+  /** Number of acknowledged adds. */
+  acked: number
+  readonly lost: number[]
+  /** Missing at some replicas in the end, present at others. */
+  readonly divergent: number[]
+  readonly stale: number[]
+  readonly unexpected: number[]
+  readonly duplicated: number[]
+  readonly recovered: number[]
+  readonly unjudged: number[]
+}
+
+export class AnomalyFormatter {
+  constructor(
+    private readonly history: History,
+    private readonly fates: ElementFates,
+    private readonly groups: Groups,
+  ) {}
+
+  formatLost(): Anomaly | undefined {
+    const { lost } = this.groups
+    if (lost.length === 0) return undefined
+    const [example] = lost as [number]
+    const { start } = this.fates.reads[this.fates.missing[example]!]!
+    const [first, last] = this.window(lost)
+    const acknowledged = lost.every((element) => this.fates.acked[element]! >= 0)
+    const what = acknowledged
+      ? `${lost.length} of ${this.groups.acked} acknowledged adds ${are(lost)} lost`
+      : `${pluralize(lost.length, 'element')} that had been there ${are(lost)} lost`
+    const when = lost.length === 1 ? `at ${first}` : `from ${first} to ${last}`
+    const summary =
+      `${what}: ${listElements(this.fates, lost)}, ${acknowledged ? 'acknowledged' : 'there'} ${when}; ` +
+      `${this.name(example)} is missing from the read that ${this.process(start)} began ` +
+      `at ${this.time(start)}, and no read from then on holds it`
+    return this.anomaly('lost', summary, lost, [...this.knownBy(example), start])
+  }
+
+  formatDivergence(gaps: readonly Gap[]): Anomaly | undefined {
+    const [gap] = gaps
+    if (gap === undefined) return undefined
+    const { divergent, acked } = this.groups
+    const [example] = gap.elements as readonly [number]
+    const { start } = this.fates.reads[gap.read]!
+    const sites = gaps.map(
+      ({ site, elements }) =>
+        `${site} lacks ${elements.length} (${listElements(this.fates, elements)})`,
+    )
+    const summary =
+      `${divergent.length} of ${acked} acknowledged adds ${are(divergent)} missing from some replicas ` +
+      `in the end: ${abbreviateList(sites)}; ${this.name(example)}, acknowledged at ` +
+      `${this.time(this.fates.acked[example]!)}, ` +
+      `is missing from the last read of ${gap.site}, begun at ${this.time(start)}`
+    return this.anomaly('divergence', summary, divergent, [this.fates.ackedAdd[example]!, start])
+  }
+
+  formatStaleRead(): Anomaly | undefined {
+    const { stale } = this.groups
+    if (stale.length === 0) return undefined
+    const [example] = stale as [number]
+    const { start } = this.fates.reads[this.fates.missing[example]!]!
+    const summary =
+      `${pluralize(stale.length, 'element')} already there when a read without ${stale.length === 1 ? 'it' : 'them'} began: ` +
+      `${listElements(this.fates, stale)}; ${this.name(example)} was there by ` +
+      `${this.time(this.knownAt(example))} and is missing from the read that ` +
+      `${this.process(start)} began at ${this.time(start)}`
+    return this.anomaly('stale-read', summary, stale, [...this.knownBy(example), start])
+  }
+
+  formatUnexpected(): Anomaly | undefined {
+    const { unexpected } = this.groups
+    if (unexpected.length === 0) return undefined
+    const [example] = unexpected as [number]
+    const read = this.fates.reads[this.fates.unexpected[example]!]!
+    const attempted = this.fates.attempted[example]!
+    const why =
+      attempted === NEVER
+        ? 'nobody ever added it'
+        : this.fates.added[example] === NEVER
+          ? 'every add of it failed'
+          : 'its add began only later'
+    const summary =
+      `${pluralize(unexpected.length, 'element')} in a read that could not be there: ${listElements(this.fates, unexpected)}; ` +
+      `${this.process(read.start)} read ${this.name(example)} at ${this.time(read.end)}, but ${why}`
+    const add = attempted === NEVER ? [] : [attempted]
+    return this.anomaly('unexpected', summary, unexpected, [...add, read.start])
+  }
+
+  formatDuplicated(): Anomaly | undefined {
+    const { duplicated } = this.groups
+    if (duplicated.length === 0) return undefined
+    const [example] = duplicated as [number]
+    const read = this.fates.reads[this.fates.doubled[example]!]!
+    const summary =
+      `${pluralize(duplicated.length, 'element')} more than once in one read: ${listElements(this.fates, duplicated)}; ` +
+      `${this.process(read.start)} read ${this.name(example)} more than once at ${this.time(read.end)}`
+    return this.anomaly('duplicated', summary, duplicated, [read.start])
+  }
+
+  private anomaly(
+    type: string,
+    summary: string,
+    elements: readonly number[],
+    positions: readonly number[],
+  ): Anomaly {
+    // Initial elements have negative positions.
+    const proof = positions.filter((position) => position >= 0)
+    const values = elements.map((element) => this.fates.elements[element]!)
+    return makeAnomaly(this.history, type, summary, proof, values)
+  }
+
+  /** Invocations which show that the read had to hold the element. */
+  private knownBy(element: number): number[] {
+    const { acked, ackedAdd, attempted, firstSeen, missing, reads } = this.fates
+    const lacking = reads[missing[element]!]!
+    if (acked[element] !== NEVER && acked[element]! < lacking.start) return [ackedAdd[element]!]
+    const seenBy = this.history.columns.partner[firstSeen[element]!]!
+    return attempted[element] === NEVER ? [seenBy] : [attempted[element]!, seenBy]
+  }
+
+  /** Position from which on the element was certainly there. */
+  private knownAt(element: number): number {
+    const acked = this.fates.acked[element]!
+    const seen = this.fates.firstSeen[element]!
+    const lacking = this.fates.reads[this.fates.missing[element]!]!
+    return acked !== NEVER && acked < lacking.start ? acked : seen
+  }
+
+  private window(elements: readonly number[]): readonly [first: string, last: string] {
+    const at = elements.map((element) => this.knownAt(element))
+    const first = at.reduce((a, b) => Math.min(a, b))
+    const last = at.reduce((a, b) => Math.max(a, b))
+    return [this.time(first), this.time(last)]
+  }
+
+  private name(element: number): string {
+    return show(this.fates.elements[element]!)
+  }
+
+  private process(position: number): string {
+    return `process ${this.history.columns.process[position]}`
+  }
+
+  private time(position: number): string {
+    return position < 0 ? 'the beginning' : this.history.moment(position)
+  }
+}
+
+export const listElements = ({ elements }: ElementFates, some: readonly number[]): string =>
+  abbreviateList(some.map((element) => show(elements[element]!)))
+
+const are = ({ length }: readonly number[]): string => (length === 1 ? 'is' : 'are')

@@ -1,0 +1,194 @@
+/**
+ * A grow-only set, by `add` of an element and `read` of all elements: is everything that was acknowledged still
+ * there? As in Jepsen's set and set-full.
+ *
+ * A read that began after an add was acknowledged and lacks its element is a violation of linearizability:
+ * - `lost`: no read that ended after that one began held the element.
+ * - `divergence`: a replica lacked it to the end while others held it.
+ * - `stale`: it was only late. This is a violation only with `linearizable: true`.
+ *
+ * The last reads of a replica must begin after the faults were healed and the adds had ended. If the system did
+ * not serve again after its faults, or the run was cut off, there are no final reads, and missing elements are not
+ * judged unless linearizability is promised.
+ * - `unexpected`: an element was read before an add that did not fail had begun.
+ * - `duplicated`: a read holds an element twice.
+ * - with `order`, the anomalies of `order.ts`.
+ * - `recovered` is no anomaly: the add of the element has an unknown outcome.
+ *
+ * Acknowledged elements that no read had to hold (`neverRead`) make the verdict `unknown`.
+ *
+ * Differences from Jepsen's set-full: of two overlapping reads it takes the one invoked last for the later one,
+ * and it also reports elements as lost that were only read and never acknowledged; here that takes
+ * `linearizable: true`.
+ */
+import type { Checker, CheckerPlugin, InitialValues, Stats } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import { readInitialElements } from '../../models/shared/collection-model.ts'
+import { defineOptions, findInitialValue } from '../../shared/checker-options.ts'
+import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
+import { readObservations } from '../../shared/fault-events.ts'
+import { roundToThousandths, summarizeQuantiles } from '../../shared/quantiles.ts'
+import { isCutOff } from '../../shared/quiescence.ts'
+import { AnomalyFormatter, type Groups, listElements } from './anomalies.ts'
+import { type ElementFates, isLost, NEVER, traceElements } from './element-fates.ts'
+import { type FinalGaps, findFinalGaps } from './final-gaps.ts'
+import { findDisorder, type OrderRule } from './order.ts'
+
+export interface SetOptions {
+  /** Whether every read must hold everything that was acknowledged or read before it began; false unless given. */
+  readonly linearizable?: boolean
+  /** The orders that reads must respect (`order.ts`); none unless given. */
+  readonly order?: readonly OrderRule[]
+  /** The elements before the first add, of every key or of single ones. */
+  readonly beginning?: InitialValues
+}
+
+export const setWith = ({
+  linearizable = false,
+  order = [],
+  beginning = {},
+}: SetOptions): Checker =>
+  definePerKeyChecker('set', (history, meter) => {
+    const initial = readInitialElements(findInitialValue(beginning, history))
+    const fates = traceElements(history, linearizable, meter, initial)
+    const isUnrecovered = readObservations(history).some(({ kind }) => kind === 'unrecovered')
+    const isFinal = linearizable || !(isUnrecovered || isCutOff(history))
+    const ending = findFinalGaps(history, fates, meter)
+    const groups = classifyElements(fates, ending, isFinal)
+    const stats = makeStats(history, fates, groups)
+    const formatter = new AnomalyFormatter(history, fates, groups)
+    const { unjudged, acked } = groups
+    const began = isFinal ? 'began' : 'that could be final began'
+    const reason =
+      unjudged.length > 0
+        ? `no read ${began} after ${unjudged.length} of ${acked} acknowledged adds (${listElements(fates, unjudged)})`
+        : `not read in the end: ${ending.unread.join(', ')}`
+    const isUnseen = stats.attempted !== 0 && fates.known.every((at) => at === NEVER)
+    const vacuous = isUnseen ? 'no element was acknowledged or seen' : undefined
+    const anomalies = [
+      formatter.formatLost(),
+      formatter.formatDivergence(ending.gaps),
+      linearizable ? formatter.formatStaleRead() : undefined,
+      formatter.formatUnexpected(),
+      formatter.formatDuplicated(),
+    ].filter((anomaly) => anomaly !== undefined)
+    return makeVerdict(
+      // A lost element also breaks the order of reads, which would only say the same again.
+      anomalies.length > 0 ? anomalies : [findDisorder(history, fates, order, meter)],
+      [unjudged.length + ending.unread.length > 0 ? { code: 'no-final-reads', reason } : undefined],
+      stats,
+      fates.reads.length === 0 ? 'the set was never read' : vacuous,
+    )
+  })
+
+/** Elements may be read late. */
+export const set: Checker = setWith({})
+
+const classifyElements = (fates: ElementFates, { gaps }: FinalGaps, isFinal: boolean): Groups => {
+  const groups: Groups = {
+    acked: 0,
+    ...{ lost: [], divergent: [], stale: [] },
+    ...{ unexpected: [], duplicated: [], recovered: [], unjudged: [] },
+  }
+  const divergent = new Set(gaps.flatMap(({ elements }) => elements))
+  for (let element = 0; element < fates.elements.length; element++) {
+    const acked = fates.acked[element] !== NEVER
+    const seen = fates.lastSeen[element]!
+    if (fates.acked[element]! >= 0) groups.acked++
+    if (divergent.has(element)) groups.divergent.push(element)
+    else if (isLost(fates, element)) (isFinal ? groups.lost : groups.unjudged).push(element)
+    else if (fates.missing[element] !== NEVER) groups.stale.push(element)
+    else if (acked && seen === NEVER) groups.unjudged.push(element)
+    if (fates.unexpected[element] !== NEVER) groups.unexpected.push(element)
+    else if (!acked && seen !== NEVER) groups.recovered.push(element)
+    if (fates.doubled[element] !== NEVER) groups.duplicated.push(element)
+  }
+  return groups
+}
+
+const makeStats = (history: History, fates: ElementFates, groups: Groups): Stats => {
+  const { time } = history.columns
+  const { visibleMs, stableMs, lostMs } = measureVisibility(history, fates, groups)
+  const lostAt = groups.lost
+    .filter((element) => fates.acked[element]! >= 0)
+    .map((element) => time[fates.acked[element]!]! / 1e9)
+  const lostUnacknowledged = groups.lost.length - lostAt.length
+  const window: Stats =
+    lostAt.length === 0
+      ? {}
+      : {
+          'lost.firstAckS': roundToThousandths(lostAt.reduce((a, b) => Math.min(a, b))),
+          'lost.lastAckS': roundToThousandths(lostAt.reduce((a, b) => Math.max(a, b))),
+        }
+  return {
+    attempted: fates.attempted.reduce((sum, at) => sum + (at === NEVER ? 0 : 1), 0),
+    acknowledged: groups.acked,
+    reads: fates.reads.length,
+    stable: stableMs.length,
+    lost: groups.lost.length,
+    ...window,
+    ...(lostUnacknowledged > 0 && { lostUnacknowledged }),
+    divergent: groups.divergent.length,
+    stale: groups.stale.length,
+    unexpected: groups.unexpected.length,
+    duplicated: groups.duplicated.length,
+    recovered: groups.recovered.length,
+    neverRead: groups.unjudged.length,
+    ...(history.timed
+      ? {
+          ...summarizeQuantiles('visibleMs', visibleMs),
+          ...summarizeQuantiles('stableMs', stableMs),
+          ...summarizeQuantiles('lostMs', lostMs),
+        }
+      : {}),
+  }
+}
+
+/**
+ * Latencies of elements. `visible`: from the acknowledgement to the first read that holds the element.
+ * `stable`: from when it was known, by acknowledgement or by a read, to the last read that lacked it; 0 if none
+ * did. `lost`: the same to the last read that held a lost element.
+ */
+const measureVisibility = (history: History, fates: ElementFates, { lost }: Groups) => {
+  const { time } = history.columns
+  const visibleMs: number[] = []
+  const stableMs: number[] = []
+  const lostMs: number[] = []
+  const isLost = new Set(lost)
+  const after = (to: number, from: number): number =>
+    Math.max(0, time[to]! - time[Math.max(0, from)]!) / 1e6
+  fates.known.forEach((known, element) => {
+    const [acked, seen] = [fates.acked[element]!, fates.firstSeen[element]!]
+    if (acked >= 0 && seen !== NEVER) visibleMs.push(after(seen, acked))
+    if (isLost.has(element)) {
+      const last = fates.lastPresent[element]!
+      lostMs.push(last === NEVER ? 0 : after(last, known))
+    } else if (seen !== NEVER) {
+      const absent = fates.absent[element]!
+      stableMs.push(absent === NEVER ? 0 : after(fates.reads[absent]!.start, known))
+    }
+  })
+  return { visibleMs, stableMs, lostMs }
+}
+
+export default {
+  summary: 'a grow-only set: every acknowledged element is on every node, and none is invented',
+  check: set,
+  configurable: defineOptions(
+    {
+      reads: {
+        type: 'choice',
+        summary:
+          'eventual: elements may appear late; linearizable: every read must contain all earlier elements',
+        choices: ['eventual', 'linearizable'],
+        default: 'eventual',
+      },
+    },
+    ({ reads }, beginning) => {
+      for (const initial of [beginning.initial, ...Object.values(beginning.initials ?? {})])
+        readInitialElements(initial)
+      return setWith({ linearizable: reads === 'linearizable', beginning })
+    },
+    true,
+  ),
+} satisfies CheckerPlugin

@@ -1,0 +1,84 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { unlimited } from '../../core/checker.ts'
+import { type EventInput, History } from '../../core/history/history.ts'
+import { lines } from '../../testing/histories.ts'
+import { runsOf } from '../../testing/runs.ts'
+import { typesOf } from '../../testing/verdicts.ts'
+import { setWith } from './index.ts'
+import { type OrderRule, orderRules } from './order.ts'
+
+const add = (process: number, element: number) => [
+  `${process} invoke add ${element}`,
+  `${process} ok add ${element}`,
+]
+const read = (process: number, ...elements: number[]) => [
+  `${process} invoke read`,
+  `${process} ok read ${JSON.stringify(elements)}`,
+]
+
+const examples: Readonly<Record<OrderRule, readonly (readonly string[])[]>> = {
+  'read-your-writes': [add(0, 1), read(0), add(0, 2)],
+  'monotonic-reads': [add(0, 1), read(1, 1), read(1), add(2, 2)],
+  'monotonic-writes': [add(0, 1), add(0, 2), read(1, 2)],
+  'writes-follow-reads': [add(0, 1), read(1, 1), add(1, 2), read(2, 2)],
+  'long-fork': [add(0, 1), add(1, 2), read(2, 1), read(3, 2)],
+  'causal-reverse': [add(0, 1), add(1, 2), read(2, 2)],
+}
+
+test.each(orderRules)('%s is a violation only where it is forbidden', (rule) => {
+  const history = lines(...examples[rule].flat(), ...[0, 1, 2, 3].flatMap((one) => read(one, 1, 2)))
+  expect(typesOf(setWith({ order: [rule] })(history, unlimited))).toEqual([rule])
+  expect(setWith({})(history, unlimited).valid).toBe(true)
+})
+
+/** An add of `element`, or a read of the elements in `mask`. */
+interface Step {
+  readonly process: number
+  readonly element?: number
+  readonly mask?: number
+}
+
+/** Whether the steps have an order that keeps that of each process, and in which every read returns the whole set. */
+const isSequential = (steps: readonly Step[], state = 0): boolean =>
+  steps.length === 0 ||
+  steps.some((step, at) => {
+    if (steps.findIndex(({ process }) => process === step.process) !== at) return false
+    if (step.mask !== undefined && step.mask !== state) return false
+    const added = step.element === undefined ? 0 : 1 << step.element
+    return isSequential(steps.toSpliced(at, 1), state | added)
+  })
+
+const PROCESSES = [0, 1, 2]
+
+test('the session guarantees without long forks are exactly sequential consistency', () => {
+  const check = setWith({ order: orderRules.filter((rule) => rule !== 'causal-reverse') })
+  const drawn = fc.record({
+    process: fc.constantFrom(...PROCESSES),
+    isAdd: fc.boolean(),
+    mask: fc.nat(255),
+  })
+  const outcomes = new Set<boolean>()
+  fc.assert(
+    fc.property(fc.array(drawn, { minLength: 3, maxLength: 8 }), (draws) => {
+      let adds = 0
+      const steps = draws.map(
+        ({ process, isAdd, mask }): Step =>
+          isAdd ? { process, element: adds++ } : { process, mask: mask % (1 << adds) },
+      )
+      steps.push(...PROCESSES.map((process) => ({ process, mask: (1 << adds) - 1 })))
+      const events = steps.flatMap(({ process, element, mask }): EventInput[] => {
+        const f = mask === undefined ? 'add' : 'read'
+        const value = element ?? [...Array(adds).keys()].filter((one) => mask! & (1 << one))
+        return [
+          { process, type: 'invoke', f, value: element ?? null },
+          { process, type: 'ok', f, value },
+        ]
+      })
+      outcomes.add(isSequential(steps))
+      expect(check(History.from(events), unlimited).valid).toBe(isSequential(steps))
+    }),
+    { numRuns: runsOf(2000) },
+  )
+  expect(outcomes.size).toBe(2)
+})

@@ -1,0 +1,242 @@
+/**
+ * The orders that the reads of a grow-only set must respect. The first four rules are the session guarantees (Terry et
+ * al. 1994), which together are causal consistency. With `long-fork` they are sequential consistency: the reads then
+ * form a chain, and each add fits in just before the first read that holds it.
+ *
+ * Each rule is named after the anomaly that breaks it:
+ * - `read-your-writes`: a read holds the acknowledged adds of its own process.
+ * - `monotonic-reads`: a read holds all that the previous read of its process held.
+ * - `monotonic-writes`: a read that holds an element holds the earlier adds of that element's process.
+ * - `writes-follow-reads`: a read that holds an element holds all that the element's process had read before.
+ * - `long-fork`: of any two reads, one holds all that the other holds.
+ * - `causal-reverse`: a read that holds an element holds all that were acknowledged before its add began.
+ *
+ * Expects that every element is added once, and that no read holds an element twice or before its add.
+ * O(length of the reads); without `long-fork`, `writes-follow-reads` takes that times the number of processes.
+ */
+import type { Anomaly } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import { appendTo } from '../../core/maps.ts'
+import { show } from '../../core/model.ts'
+import { makeAnomaly } from '../../shared/format.ts'
+import type { Meter } from '../../shared/limits.ts'
+import type { SetRead } from '../../shared/set-history.ts'
+import { type ElementFates, NEVER } from './element-fates.ts'
+
+export const orderRules = [
+  'read-your-writes',
+  'monotonic-reads',
+  'monotonic-writes',
+  'writes-follow-reads',
+  'long-fork',
+  'causal-reverse',
+] as const
+export type OrderRule = (typeof orderRules)[number]
+
+/** The first violation of one of the rules. */
+export const findDisorder = (
+  history: History,
+  fates: ElementFates,
+  rules: readonly OrderRule[],
+  meter: Meter,
+): Anomaly | undefined => {
+  if (rules.length === 0) return undefined
+  const order = new ReadOrder(history, fates, rules, meter)
+  const fork = rules.includes('long-fork') ? order.findFork() : undefined
+  // The proofs of the other rules are easier to read.
+  return order.findGap() ?? fork
+}
+
+class ReadOrder {
+  /** By element: the read that was marked last among those that hold it. */
+  private readonly heldBy: (SetRead | undefined)[]
+  /** By element: the previous acknowledged add of its process, and the previous read. */
+  private readonly previousAdd: Int32Array
+  private readonly readBeforeAdd: (SetRead | undefined)[]
+  /** By read: the same. */
+  private readonly before = new Map<SetRead, { adds: number; read: SetRead | undefined }>()
+  /** By process: its acknowledged adds, in their order. */
+  private readonly addsOf = new Map<number, number[]>()
+  /** The acknowledged elements, in the order of their acknowledgements. */
+  private readonly acknowledged: readonly number[]
+  /** Whether the reads are known to form a chain, so that their sizes tell which holds which. */
+  private isChain = false
+
+  constructor(
+    private readonly history: History,
+    private readonly fates: ElementFates,
+    private readonly rules: readonly OrderRule[],
+    private readonly meter: Meter,
+  ) {
+    const { elements, added, acked, reads } = fates
+    this.heldBy = new Array(elements.length).fill(undefined)
+    this.readBeforeAdd = new Array(elements.length).fill(undefined)
+    this.previousAdd = new Int32Array(elements.length).fill(NEVER)
+    const attempted = [...elements.keys()].filter((element) => added[element]! >= 0)
+    this.acknowledged = attempted
+      .filter((element) => acked[element]! >= 0)
+      .sort((a, b) => acked[a]! - acked[b]!)
+    const startOf = (step: number | SetRead): number =>
+      typeof step === 'number' ? added[step]! : step.start
+    const lastReads = new Map<number, SetRead>()
+    for (const step of [...attempted, ...reads].sort((a, b) => startOf(a) - startOf(b))) {
+      const process = this.processAt(startOf(step))
+      const adds = this.addsOf.get(process) ?? []
+      if (typeof step === 'number') {
+        this.previousAdd[step] = adds.at(-1) ?? NEVER
+        this.readBeforeAdd[step] = lastReads.get(process)
+        if (acked[step]! >= 0) appendTo(this.addsOf, process, step)
+      } else {
+        this.before.set(step, { adds: adds.length, read: lastReads.get(process) })
+        lastReads.set(process, step)
+      }
+    }
+  }
+
+  /** Two reads of which each holds an element that the other lacks. */
+  findFork(): Anomaly | undefined {
+    const bySize = this.fates.reads.toSorted((a, b) => a.elements.length - b.elements.length)
+    for (let at = 1; at < bySize.length; at++) {
+      const [smaller, larger] = [bySize[at - 1]!, bySize[at]!]
+      this.mark(larger)
+      const missing = this.findMissing(larger, smaller.elements)
+      if (missing === undefined) continue
+      this.mark(smaller)
+      const other = this.findMissing(smaller, larger.elements)!
+      const why = `holds ${this.name(other)}, and ${this.describe(smaller)} shows the opposite`
+      return this.report('long-fork', larger, missing, why, [smaller.start, this.addOf(other)])
+    }
+    this.isChain = true
+    return undefined
+  }
+
+  /** A read that lacks an element which one of the other rules demands. */
+  findGap(): Anomaly | undefined {
+    const checks = {
+      'read-your-writes': this.checkOwnAdds,
+      'monotonic-reads': this.checkPreviousRead,
+      'monotonic-writes': this.checkEarlierAdds,
+      'writes-follow-reads': this.checkReadsBeforeAdds,
+      'causal-reverse': this.checkAcknowledgedAdds,
+    }
+    const chosen = this.rules.flatMap((rule) => (rule === 'long-fork' ? [] : [checks[rule]]))
+    for (const read of this.fates.reads) {
+      this.mark(read)
+      for (const check of chosen) {
+        const anomaly = check.call(this, read)
+        if (anomaly !== undefined) return anomaly
+      }
+    }
+    return undefined
+  }
+
+  private checkOwnAdds(read: SetRead): Anomaly | undefined {
+    const own = this.addsOf.get(this.processAt(read.start)) ?? []
+    const missing = this.findMissing(read, own.slice(0, this.before.get(read)!.adds))
+    if (missing === undefined) return undefined
+    return this.report('read-your-writes', read, missing, 'follows its own add of that element', [])
+  }
+
+  private checkPreviousRead(read: SetRead): Anomaly | undefined {
+    const previous = this.before.get(read)!.read
+    const missing = previous && this.findMissingOf(read, previous)
+    if (missing === undefined) return undefined
+    const why = `follows ${this.describe(previous!)}, which held it`
+    return this.report('monotonic-reads', read, missing, why, [previous!.start])
+  }
+
+  private checkEarlierAdds(read: SetRead): Anomaly | undefined {
+    for (const element of read.elements) {
+      const earlier = this.previousAdd[element]!
+      if (earlier === NEVER || this.heldBy[earlier] === read) continue
+      const why = `holds ${this.name(element)}, which the same process added later`
+      return this.report('monotonic-writes', read, earlier, why, [this.addOf(element)])
+    }
+    return undefined
+  }
+
+  private checkReadsBeforeAdds(read: SetRead): Anomaly | undefined {
+    // Without a chain, each comparison costs the length of a read. The last one of each process is enough, because the
+    // rule is only used together with `monotonic-reads`.
+    const lastAdds = new Map<number, number>()
+    for (const element of read.elements) {
+      const earlier = this.readBeforeAdd[element]
+      if (earlier === undefined || this.isKnownToHold(read, earlier)) continue
+      const process = this.processAt(earlier.start)
+      const last = lastAdds.get(process)
+      if (last === undefined || this.addOf(last) < this.addOf(element))
+        lastAdds.set(process, element)
+    }
+    for (const element of lastAdds.values()) {
+      const earlier = this.readBeforeAdd[element]!
+      const missing = this.findMissingOf(read, earlier)
+      if (missing === undefined) continue
+      const why = `holds ${this.name(element)}, whose process had read ${this.name(missing)} before it added that`
+      const proof = [earlier.start, this.addOf(element)]
+      return this.report('writes-follow-reads', read, missing, why, proof)
+    }
+    return undefined
+  }
+
+  private checkAcknowledgedAdds(read: SetRead): Anomaly | undefined {
+    let latest = read.elements[0]
+    if (latest === undefined) return undefined
+    for (const element of read.elements)
+      if (this.addOf(element) > this.addOf(latest)) latest = element
+    for (const element of this.acknowledged) {
+      if (this.fates.acked[element]! > this.addOf(latest)) break
+      if (this.heldBy[element] === read) continue
+      const why = `holds ${this.name(latest)}, whose add began after ${this.name(element)} was acknowledged`
+      return this.report('causal-reverse', read, element, why, [this.addOf(latest)])
+    }
+    return undefined
+  }
+
+  private mark(read: SetRead): void {
+    this.meter.poll()
+    for (const element of read.elements) this.heldBy[element] = read
+  }
+
+  /** The first of the elements that a read lacks. The read must be the one that was marked last. */
+  private findMissing(read: SetRead, elements: Iterable<number>): number | undefined {
+    for (const element of elements) if (this.heldBy[element] !== read) return element
+    return undefined
+  }
+
+  private findMissingOf(read: SetRead, other: SetRead): number | undefined {
+    return this.isKnownToHold(read, other) ? undefined : this.findMissing(read, other.elements)
+  }
+
+  private isKnownToHold(read: SetRead, other: SetRead): boolean {
+    return this.isChain && other.elements.length <= read.elements.length
+  }
+
+  private report(
+    rule: OrderRule,
+    read: SetRead,
+    missing: number,
+    why: string,
+    others: readonly number[],
+  ): Anomaly {
+    const summary = `${this.describe(read)} lacks ${this.name(missing)}, although it ${why}`
+    // Initial elements have no add.
+    const proof = [this.addOf(missing), read.start, ...others].filter((position) => position >= 0)
+    return makeAnomaly(this.history, rule, summary, proof)
+  }
+
+  private describe({ start }: SetRead): string {
+    return `the read that process ${this.processAt(start)} began at ${this.history.moment(start)}`
+  }
+
+  private name(element: number): string {
+    return show(this.fates.elements[element]!)
+  }
+
+  private addOf(element: number): number {
+    return this.fates.added[element]!
+  }
+
+  private processAt(position: number): number {
+    return this.history.columns.process[position]!
+  }
+}

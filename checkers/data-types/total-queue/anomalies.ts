@@ -1,0 +1,110 @@
+/**
+ * Describes each type of anomaly of a queue in one sentence, with the fewest operations that prove it for one
+ * element.
+ */
+import type { Anomaly } from '../../core/checker.ts'
+import { show } from '../../core/model.ts'
+import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
+import type { QueueFlow } from './flow.ts'
+
+/**
+ * Acknowledged copies that were never dequeued, more of them than dequeues of unknown outcome (`takers`) can
+ * have taken. Copies of an element cannot be told apart, so the proof names all of them.
+ */
+export const formatLost = (
+  flow: QueueFlow,
+  copies: readonly number[],
+  takers: number,
+  drained: 'shown' | 'assumed',
+): Anomaly | undefined => {
+  const { history, emptyStart } = flow
+  const { process, partner } = history.columns
+  const [example] = copies
+  if (example === undefined) return undefined
+  const puts = flow.puts.of(example)
+  const put = flow.acked(example).at(-1)!
+  const empty =
+    drained === 'shown'
+      ? `, and the queue was empty when process ${process[emptyStart]} asked at ${history.moment(emptyStart)}`
+      : ''
+  const but =
+    takers === 0
+      ? ''
+      : `; dequeues of unknown outcome can have taken no more than ${takers} of them`
+  const summary =
+    `${pluralize(copies.length, 'acknowledged enqueue')} never came out: ${listElements(flow, copies)}; ` +
+    `${show(flow.element(example))} was acknowledged to process ${process[put]} at ` +
+    `${history.moment(partner[put]!)}${empty}${but}`
+  const end = drained === 'shown' ? [emptyStart] : []
+  const given = flow.outs
+    .of(example)
+    .filter((out) => out > puts[0]!)
+    .map((out) => partner[out]!)
+  const proof = [...puts, ...given, ...end]
+  return makeElementAnomaly(flow, 'lost', summary, copies, proof)
+}
+
+export const formatUnexpected = (flow: QueueFlow): Anomaly | undefined => {
+  const elements = flow.unexpected()
+  const [example] = elements
+  if (example === undefined) return undefined
+  const { history } = flow
+  const out = flow.outs.first(example)
+  const why =
+    flow.puts.count(example) > 0
+      ? 'its enqueue began only later'
+      : flow.failed.has(example)
+        ? 'every enqueue of it failed'
+        : 'nobody ever enqueued it'
+  const summary =
+    `${pluralize(elements.length, 'element')} came out and cannot have been there: ${listElements(flow, elements)}; ` +
+    `process ${history.columns.process[out]} got ${show(flow.element(example))} at ` +
+    `${history.moment(out)}, but ${why}`
+  return makeElementAnomaly(flow, 'unexpected', summary, elements, [history.columns.partner[out]!])
+}
+
+export const formatDuplicated = (flow: QueueFlow): Anomaly | undefined => {
+  const elements = flow.duplicated()
+  const [example] = elements
+  if (example === undefined) return undefined
+  const { history } = flow
+  const [before, given] = findSurplus(flow.puts.of(example), flow.outs.of(example))
+  const told = given.map(
+    (out) => `process ${history.columns.process[out]} at ${history.moment(out)}`,
+  )
+  const summary =
+    `${pluralize(elements.length, 'element')} came out more often than put in: ${listElements(flow, elements)}; ` +
+    `${show(flow.element(example))} was enqueued ${pluralize(before.length, 'time')} and then given to ${abbreviateList(told)}`
+  const invocations = given.map((out) => history.columns.partner[out]!)
+  return makeElementAnomaly(flow, 'duplicated', summary, elements, [...before, ...invocations])
+}
+
+/**
+ * The fewest dequeues that outnumber the enqueues before them, and these enqueues: of one drain, or the first
+ * ones.
+ */
+const findSurplus = (
+  puts: readonly number[],
+  outs: readonly number[],
+): readonly [puts: readonly number[], outs: readonly number[]] => {
+  const later = outs.filter((out) => out > puts[0]!)
+  const before = (out: number): readonly number[] => puts.filter((put) => put < out)
+  const drain = later.find((out, number) => later[number + before(out).length] === out)
+  if (drain !== undefined) return [before(drain), later.filter((out) => out === drain)]
+  const at = later.findIndex((out, number) => number >= before(out).length)
+  return [before(later[at]!), later.slice(0, at + 1)]
+}
+
+const listElements = (flow: QueueFlow, elements: readonly number[]): string =>
+  abbreviateList(elements.map((element) => show(flow.element(element))))
+
+const makeElementAnomaly = (
+  flow: QueueFlow,
+  type: string,
+  summary: string,
+  elements: readonly number[],
+  positions: readonly number[],
+): Anomaly => {
+  const values = [...new Set(elements)].map((element) => flow.element(element))
+  return makeAnomaly(flow.history, type, summary, positions, values)
+}

@@ -1,0 +1,100 @@
+/**
+ * Whether everything that was enqueued is dequeued: `enqueue` of an element, `dequeue` that completes with one,
+ * `drain` with a list of all that were left. Order is not checked.
+ *
+ * - `lost`: acknowledged elements were never dequeued. This is certain only if the queue was found empty
+ *   afterwards and more elements are missing than dequeues of unknown outcome can have taken.
+ * - `unexpected`: an element was dequeued although no enqueue that did not fail had begun.
+ * - `duplicated`: an element was dequeued more often than it was enqueued; a violation only with
+ *   `exactly-once`.
+ * - `recovered` is no anomaly: the enqueue of a dequeued element has an unknown outcome.
+ *
+ * Jepsen's `total-queue` counts every missing element as lost; `drained: 'assumed'` with `indeterminate:
+ * 'takes-nothing'` does the same. It also counts failed enqueues as attempts. A dequeue found the queue empty
+ * if it completed ok with nil, or failed with the error `empty` or without an error. O(n).
+ */
+import type { Checker, CheckerPlugin } from '../../core/checker.ts'
+import { NONE } from '../../core/history/history.ts'
+import { show } from '../../core/model.ts'
+import { type Chosen, defineOptions } from '../../shared/checker-options.ts'
+import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
+import { abbreviateList } from '../../shared/format.ts'
+import { formatDuplicated, formatLost, formatUnexpected } from './anomalies.ts'
+import { QueueFlow } from './flow.ts'
+
+const options = {
+  delivery: {
+    type: 'choice',
+    summary: 'whether an element may be dequeued more than once',
+    choices: ['at-least-once', 'exactly-once'],
+    default: 'at-least-once',
+  },
+  drained: {
+    type: 'choice',
+    summary:
+      'shown: an element counts as lost only if the history shows that the queue was empty in the end',
+    choices: ['shown', 'assumed'],
+    default: 'shown',
+  },
+  indeterminate: {
+    type: 'choice',
+    summary: 'whether a dequeue with an unknown outcome may have removed an element',
+    choices: ['may-take', 'takes-nothing'],
+    default: 'may-take',
+  },
+} as const
+
+export const totalQueueWith = ({
+  delivery = 'at-least-once',
+  drained = 'shown',
+  indeterminate = 'may-take',
+}: Chosen<typeof options>): Checker =>
+  definePerKeyChecker('total-queue', (history, meter) => {
+    const flow = new QueueFlow(history, meter)
+    const empty = drained === 'assumed' ? history.length : flow.emptyFrom()
+    const missing = flow.missing(empty)
+    const takers = indeterminate === 'takes-nothing' ? 0 : flow.takers
+    const surplus = missing.proven.length - takers
+    const proven = surplus > 0
+    const stats = {
+      attempted: flow.attempted,
+      acknowledged: flow.acknowledged,
+      dequeued: flow.outs.size,
+      lost: proven ? surplus : 0,
+      unexpected: flow.unexpected().length,
+      duplicated: flow.duplicated().length,
+      recovered: flow.recovered(),
+    }
+    const names = (elements: readonly number[]): string =>
+      abbreviateList(elements.map((element) => show(flow.element(element))))
+    const waiting =
+      missing.waiting.length === 0
+        ? undefined
+        : `the queue was not shown to be empty after ${missing.waiting.length} of ${flow.acknowledged} acknowledged ` +
+          `enqueues that never came out (${names(missing.waiting)})`
+    return makeVerdict(
+      [
+        proven ? formatLost(flow, missing.proven, takers, drained) : undefined,
+        formatUnexpected(flow),
+        delivery === 'exactly-once' ? formatDuplicated(flow) : undefined,
+      ],
+      [
+        waiting,
+        !proven && missing.proven.length > 0
+          ? `dequeues of unknown outcome may have taken what never came out (${names(missing.proven)})`
+          : undefined,
+      ],
+      stats,
+      flow.outs.size > 0 || flow.emptyStart !== NONE
+        ? undefined
+        : (waiting ?? 'nothing came out of the queue'),
+    )
+  })
+
+export const totalQueue: Checker = totalQueueWith({})
+
+export default {
+  summary: 'every enqueued element is dequeued once, and nothing else',
+  check: totalQueue,
+  configurable: defineOptions(options, totalQueueWith),
+} satisfies CheckerPlugin

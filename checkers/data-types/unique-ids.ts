@@ -1,0 +1,85 @@
+/**
+ * Whether identifiers are unique: `generate` completes ok with the id as its value, and two equal ids are
+ * `duplicated`. As Jepsen's `unique-ids`, but an ok completion without a value is unknown, not the id nil.
+ * O(n).
+ */
+import type { Anomaly, Checker, CheckerPlugin, Stats } from '../core/checker.ts'
+import { type History, INVOKE, NEMESIS, OK } from '../core/history/history.ts'
+import { NotInModel, type Primitive, primitive, show } from '../core/model.ts'
+import { definePerKeyChecker, makeVerdict, unexpectedOperation } from '../shared/define-checker.ts'
+import { abbreviateList, makeAnomaly, pluralize } from '../shared/format.ts'
+
+export const uniqueIds: Checker = definePerKeyChecker('unique-ids', (history, meter) => {
+  const { type, process, f, value, partner, index } = history.columns
+  const given = new Map<Primitive, number>()
+  const duplicates = new Map<Primitive, Duplicate>()
+  let attempted = 0
+  let acknowledged = 0
+  for (let position = 0; position < history.length; position++) {
+    meter.step()
+    if (process[position] === NEMESIS) continue
+    if (history.fs[f[position]!] !== 'generate')
+      throw unexpectedOperation(history, position, 'generate')
+    if (type[position] === INVOKE) attempted++
+    if (type[position] !== OK) continue
+    acknowledged++
+    const id = primitive(value.at(position))
+    if (id === null)
+      throw new NotInModel(
+        `operation ${index[partner[position]!]}: generate completed without an id`,
+      )
+    const first = given.get(id)
+    if (first === undefined) given.set(id, position)
+    else {
+      const known = duplicates.get(id)
+      if (known === undefined) duplicates.set(id, { first, second: position, times: 2 })
+      else known.times++
+    }
+    meter.bytes = given.size * 40 + duplicates.size * 80
+  }
+  const stats: Stats = { attempted, acknowledged, duplicated: duplicates.size, ...findRange(given) }
+  const vacuous = acknowledged === 0 ? 'no id was generated' : undefined
+  return makeVerdict([formatDuplicated(history, duplicates)], [], stats, vacuous)
+})
+
+/** Where an id was given a second time, and how often in all. */
+interface Duplicate {
+  readonly first: number
+  readonly second: number
+  times: number
+}
+
+const formatDuplicated = (
+  history: History,
+  duplicates: ReadonlyMap<Primitive, Duplicate>,
+): Anomaly | undefined => {
+  const [example] = duplicates
+  if (example === undefined) return undefined
+  const [id, { first, second, times }] = example
+  const { partner, process } = history.columns
+  const told = [first, second].map(
+    (position) => `process ${process[position]} at ${history.moment(position)}`,
+  )
+  const ids = [...duplicates.keys()]
+  const summary =
+    `${pluralize(ids.length, 'id')} given more than once: ${abbreviateList(ids.map(show))}; ` +
+    `${show(id)} was given ${times} times, first to ${told.join(' and then to ')}`
+  return makeAnomaly(history, 'duplicated', summary, [partner[first]!, partner[second]!], ids)
+}
+
+/** The lowest and the highest id, where all are numbers. */
+const findRange = (given: ReadonlyMap<Primitive, number>): Stats => {
+  let lowest = Number.POSITIVE_INFINITY
+  let highest = Number.NEGATIVE_INFINITY
+  for (const id of given.keys()) {
+    if (typeof id !== 'number') return {}
+    lowest = Math.min(lowest, id)
+    highest = Math.max(highest, id)
+  }
+  return given.size === 0 ? {} : { lowest, highest }
+}
+
+export default {
+  summary: 'every generated ID is unique',
+  check: uniqueIds,
+} satisfies CheckerPlugin

@@ -1,0 +1,56 @@
+/**
+ * Whether a client is notified of a change before it can read the new value (Hunt et al., "ZooKeeper: Wait-free coordination
+ * for Internet-scale systems", 2010, section 2.3). Caches rely on this. Every read sets a one-time watch, and says how many
+ * notifications for its key the session had received when the answer arrived.
+ *
+ * `late-notification`: two successive reads of a key in one session returned different values, with no notification between
+ * them. O(n).
+ */
+import type { CheckerPlugin } from '../core/checker.ts'
+import type { Key } from '../core/history/history.ts'
+import { defineRules, type Step } from '../shared/rules.ts'
+
+export interface WatchedRead {
+  readonly value: number | null
+  /** Changes when the client has lost its watches. */
+  readonly session: number | string
+  readonly notifications: number
+}
+
+export type WatchedRegisterCall =
+  | { readonly f: 'write'; readonly key?: Key; readonly value: number }
+  /** Invoked with null. Reads the register, and sets a one-time watch on it. */
+  | { readonly f: 'read'; readonly key?: Key; readonly value: WatchedRead | null }
+
+export const watchOrder = defineRules<WatchedRegisterCall>(
+  'watch-order',
+  {
+    write: ['any value', () => true],
+    read: [
+      '{value, session, notifications}',
+      ({ notifications }) => Number.isInteger(notifications),
+    ],
+  },
+  ({ reads, report, name }) => {
+    const last = new Map<number, Step<WatchedRead>>()
+    for (const read of reads) {
+      const before = last.get(read.process)
+      last.set(read.process, read)
+      if (before === undefined || before.value.session !== read.value.session) continue
+      const [old, fresh] = [before, read].map(({ value }) => JSON.stringify(value.value))
+      if (old !== fresh && read.value.notifications <= before.value.notifications)
+        report(
+          'late-notification',
+          `${name(before)} returned ${old} and set a watch; ${name(read)} returned ${fresh} before the watch had fired`,
+          before,
+          read,
+        )
+    }
+    return undefined
+  },
+)
+
+export default {
+  summary: 'a watch fires before its client can read the new value',
+  check: watchOrder,
+} satisfies CheckerPlugin

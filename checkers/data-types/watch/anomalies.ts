@@ -1,0 +1,117 @@
+/** Describes each type of anomaly of watches in one sentence, with the fewest operations that prove it. */
+import type { Anomaly } from '../../core/checker.ts'
+import { type History, NONE } from '../../core/history/history.ts'
+import { makeAnomaly, pluralize } from '../../shared/format.ts'
+import { findNodeName } from '../../shared/quiescence.ts'
+import type { Altered } from './altered.ts'
+import { type Events, nameOf, type WatchCall } from './events.ts'
+import type { Missing, Undelivered } from './loss.ts'
+import type { Misplaced } from './order.ts'
+
+/** A reported change that no client had made by then. */
+export interface Phantom {
+  readonly call: WatchCall
+  readonly change: string
+}
+
+export class WatchFormatter {
+  constructor(private readonly history: History) {}
+
+  /** The first of each type. */
+  formatMisplaced(found: readonly Misplaced[]): readonly Anomaly[] {
+    return [...new Set(found.map(({ type }) => type))].map((type) => {
+      const all = found.filter((one) => one.type === type)
+      const { call, revision, other } = all[0]!
+      const why = {
+        'before-start': `although it had asked for changes from revision ${other} on`,
+        'out-of-order':
+          revision < call.from
+            ? `although the same watch had covered all revisions before ${other}`
+            : `after revision ${other}`,
+        duplicated: 'twice',
+        'split-transaction': 'in two messages, each with a part of its changes',
+        'after-progress': `after the notice that all changes up to revision ${other} had been reported`,
+      }[type]
+      const text = `${pluralize(all.length, 'report')} ${headings[type]}: ${this.watcher(call)} got revision ${revision} ${why}`
+      return makeAnomaly(this.history, type, text, [call.start])
+    })
+  }
+
+  formatPhantom(found: readonly Phantom[]): Anomaly | undefined {
+    const [first] = found
+    if (first === undefined) return undefined
+    const { call, change } = first
+    const text = `${pluralize(found.length, 'change')} reported that no client had made: ${this.watcher(call)} got ${change}`
+    return makeAnomaly(this.history, 'phantom', text, [call.start])
+  }
+
+  formatAltered(found: readonly Altered[]): Anomaly | undefined {
+    const [first] = found
+    if (first === undefined) return undefined
+    const { call, write, why } = first
+    const text = `${pluralize(found.length, 'change')} not reported as written: ${this.watcher(call)} got ${why}`
+    return makeAnomaly(this.history, 'altered', text, [write.start, call.start])
+  }
+
+  formatMissing(found: readonly Missing[]): Anomaly | undefined {
+    const [first] = found
+    if (first === undefined) return undefined
+    const { change, source, call } = first
+    const proof =
+      source.acked === NONE
+        ? `${this.watcher(source)} got`
+        : `process ${this.history.columns.process[source.start]} wrote`
+    const text =
+      `${pluralize(found.length, 'change')} missing from watches: ${this.watcher(call)} covered revisions ${call.from} to ` +
+      `${call.to} without ${nameOf(change)} of revision ${source.revision}, which ${proof}`
+    return makeAnomaly(this.history, 'missing', text, [source.start, call.start])
+  }
+
+  formatUndelivered(found: readonly Undelivered[]): Anomaly | undefined {
+    const [one] = found
+    if (one === undefined) return undefined
+    const { source, first, last } = one
+    const text =
+      `${pluralize(found.length, 'acknowledged write')} not reported: the watch of ${this.watcher(last)} was open until ` +
+      `${this.history.moment(last.end)} without revision ${source.revision}, acknowledged at ${this.history.moment(source.acked)}`
+    return makeAnomaly(this.history, 'undelivered', text, [source.start, first.start, last.start])
+  }
+
+  /** The first read that is older than a report that had arrived before it began. */
+  formatUnreadable({ watches, reads }: Events): Anomaly | undefined {
+    const reports = watches
+      .map((call) => ({ call, newest: newestChange(call) }))
+      .sort((a, b) => a.call.end - b.call.end)
+    let next = 0
+    let known: (typeof reports)[number] | undefined
+    for (const { start, revision } of reads) {
+      for (; next < reports.length && reports[next]!.call.end < start; next++)
+        if (known === undefined || reports[next]!.newest > known.newest) known = reports[next]
+      if (known === undefined || known.newest <= revision) continue
+      const text =
+        `a read returned revision ${revision}, although ${this.watcher(known.call)} had already got a change of ` +
+        `revision ${known.newest}`
+      return makeAnomaly(this.history, 'unreadable', text, [known.call.start, start])
+    }
+    return undefined
+  }
+
+  private watcher({ start }: { readonly start: number }): string {
+    const node = findNodeName(this.history, start)
+    return `process ${this.history.columns.process[start]}${node === undefined ? '' : ` at ${node}`}`
+  }
+}
+
+const newestChange = ({ notices }: WatchCall): number =>
+  notices.reduce(
+    (most, { revision, changes }) => (changes === undefined ? most : Math.max(most, revision)),
+    0,
+  )
+
+const headings: Readonly<Record<Misplaced['type'], string>> = {
+  'before-start': 'before the requested start',
+  'out-of-order': 'out of order',
+  duplicated: 'repeated',
+  'split-transaction': 'of a part of a transaction',
+  'after-progress': 'after a progress notice',
+}

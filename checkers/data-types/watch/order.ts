@@ -1,0 +1,50 @@
+/** What one call of a watch proves by itself: reports out of order, twice, too early, or after a progress notice. */
+import type { Meter } from '../../shared/limits.ts'
+import { nameOf, type WatchCall } from './events.ts'
+
+export type OrderAnomaly =
+  | 'before-start'
+  | 'out-of-order'
+  | 'duplicated'
+  | 'split-transaction'
+  | 'after-progress'
+
+/** A report that must not be where it is. */
+export interface Misplaced {
+  readonly type: OrderAnomaly
+  readonly call: WatchCall
+  readonly revision: number
+  /** The revision that makes it wrong: that of an earlier report or notice, or the first one of the call. */
+  readonly other: number
+}
+
+export const findMisplaced = (call: WatchCall, meter: Meter): readonly Misplaced[] => {
+  const found: Misplaced[] = []
+  const reported = new Map<number, Set<string>>()
+  let newest = Number.NEGATIVE_INFINITY
+  let progress = Number.NEGATIVE_INFINITY
+  for (const { revision, changes } of call.notices) {
+    meter.step()
+    if (changes === undefined) {
+      progress = Math.max(progress, revision)
+      continue
+    }
+    const add = (type: OrderAnomaly, other: number): void => {
+      found.push({ type, call, revision, other })
+    }
+    if (revision < call.first) add('before-start', call.first)
+    else if (revision < call.from) add('out-of-order', call.from)
+    else if (revision < newest) add('out-of-order', newest)
+    if (revision <= progress) add('after-progress', progress)
+    const names = changes.map(nameOf)
+    if (new Set(names).size < names.length) add('duplicated', revision)
+    const before = reported.get(revision)
+    if (before === undefined) reported.set(revision, new Set(names))
+    else {
+      add(names.some((name) => before.has(name)) ? 'duplicated' : 'split-transaction', revision)
+      for (const name of names) before.add(name)
+    }
+    newest = Math.max(newest, revision)
+  }
+  return found
+}

@@ -1,0 +1,286 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { type EventInput, History } from '../../core/history/history.ts'
+import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
+import { runsOf } from '../../testing/runs.ts'
+import { watchViolations } from '../../testing/watch-oracle.ts'
+import type { Change } from './events.ts'
+import { type WatchOptions, watchWith } from './index.ts'
+
+const numRuns = runsOf(2000)
+const seed = 20261223
+const found = (verdict: Verdict): readonly Anomaly[] =>
+  verdict.valid === false ? verdict.anomalies : []
+
+type Notice = readonly [revision: number, changes?: readonly Change[]]
+interface Op {
+  readonly process: number
+  readonly f: string
+  readonly value: unknown
+  readonly result: unknown
+}
+
+const write = (revision: number, ...changes: readonly Change[]): Op => ({
+  ...{ process: 9, f: 'write' },
+  ...{ value: { changes }, result: { changes, revision } },
+})
+const read = (revision: number): Op => ({ process: 8, f: 'read', value: null, result: revision })
+/** Opens a watch. */
+const open = (process: number, from: number, ...notices: readonly Notice[]): Op => ({
+  ...{ process, f: 'watch', value: { from, forMs: 500 } },
+  result: { from, forMs: 500, notices },
+})
+/** Continues a watch from revision 1 on, which has covered all revisions before `from`. */
+const go = (process: number, from: number, ...notices: readonly Notice[]): Op => ({
+  ...{ process, f: 'watch', value: { forMs: 500 } },
+  result: { start: 1, from, forMs: 500, notices },
+})
+
+/** Operations one after another, each within a second. */
+const judge = (options: WatchOptions, ...ops: readonly Op[]): Verdict => {
+  const events = ops.flatMap(({ process, f, value, result }, at): EventInput[] => [
+    { process, f, type: 'invoke', value, time: at * 1e9 },
+    { process, f, type: 'ok', value: result, time: (at + 0.5) * 1e9 },
+  ])
+  return watchWith(options)(History.from(events), unlimited)
+}
+const typesOf = (...ops: readonly Op[]): readonly string[] =>
+  found(judge({ promise: 'linearizable' }, ...ops)).map(({ type }) => type)
+
+const a1: Change = ['a', 1]
+const a2: Change = ['a', 2]
+const b3: Change = ['b', 3]
+const gone: Change = ['a', null]
+const writes = [write(2, a1), write(3, a2, b3), write(4, gone)]
+const log: readonly Notice[] = [
+  [2, [a1]],
+  [3, [a2, b3]],
+  [4, [gone]],
+]
+
+describe('a watch', () => {
+  test('is right when it reports every transaction once and in order, from its start on', () => {
+    expect(judge({ promise: 'linearizable' }, ...writes, open(0, 1, ...log), read(4))).toEqual({
+      valid: true,
+      stats: { writes: 3, watches: 1, reported: 3 },
+    })
+    expect(typesOf(...writes, open(0, 3, log[1]!, [3]), go(0, 4, log[2]!, [9]))).toEqual([])
+  })
+
+  test('may tell of a write whose outcome is unknown, not of one that failed', () => {
+    const history = (type: 'info' | 'fail'): History =>
+      History.from<EventInput>([
+        { process: 0, type: 'invoke', f: 'write', value: { changes: [a1] } },
+        { process: 0, type, f: 'write', value: { changes: [a1] } },
+        { process: 1, type: 'invoke', f: 'watch', value: { from: 1 } },
+        { process: 1, type: 'ok', f: 'watch', value: { from: 1, notices: [[2, [a1]]] } },
+      ])
+    expect(watchWith({})(history('info'), unlimited).valid).toBe(true)
+    expect(found(watchWith({})(history('fail'), unlimited))).toMatchObject([{ type: 'phantom' }])
+  })
+
+  test('that promises only order may lose changes', () => {
+    const ops = [...writes, open(0, 1, log[0]!, log[2]!)]
+    expect(judge({ promise: 'ordered' }, ...ops).valid).toBe(true)
+    expect(judge({ promise: 'complete' }, ...ops).valid).toBe(false)
+  })
+
+  test.each<readonly [string, string, ...Notice[]]>([
+    ['a change twice in one message', 'duplicated', [2, [a1, a1]]],
+    ['a change again at a later revision', 'altered', [2, [a1]], [5, [a1]]],
+    ['two transactions swapped', 'altered', [2, [a2, b3]], [3, [a1]]],
+    ['half of a transaction', 'altered', [3, [a2]]],
+  ])('that promises only order must not report %s', (_, type, ...rest) => {
+    const notices = rest as readonly Notice[]
+    const verdict = judge({ promise: 'ordered' }, ...writes, open(0, 1, ...notices))
+    expect(found(verdict)).toMatchObject([{ type }])
+  })
+
+  test('of a future revision does not show that the last write was reported', () => {
+    expect(judge({}, ...writes, open(0, 1, log[0]!), open(1, 40_000)).valid).toBe('unknown')
+  })
+
+  test('is unknown where no watch has reached the last write, and where none reported anything', () => {
+    expect(judge({}, ...writes, open(0, 1, log[0]!))).toMatchObject({
+      reason: 'no watch reached the last acknowledged write (revision 4)',
+    })
+    expect(judge({}, ...writes, open(0, 1))).toMatchObject({ valid: 'unknown', code: 'vacuous' })
+  })
+})
+
+describe('known bugs of real systems', () => {
+  test('a watch goes back to old revisions after a snapshot (etcd-io/etcd#15271)', () => {
+    const within = open(0, 2, ...log, log[0]!, log[1]!, log[2]!)
+    expect(typesOf(...writes, within)).toEqual(['out-of-order', 'duplicated'])
+    const verdict = judge({}, ...writes, open(0, 2, ...log), go(0, 5, log[1]!, log[2]!))
+    expect(found(verdict)).toMatchObject([
+      {
+        type: 'out-of-order',
+        ops: [8],
+        summary:
+          '2 reports out of order: process 0 got revision 3 although the same watch had covered all revisions before 5',
+      },
+    ])
+  })
+
+  test('a watch of a future revision reports old changes (etcd-io/etcd#20221)', () => {
+    expect(found(judge({}, ...writes, open(1, 2, ...log), open(0, 20_000, log[2]!)))).toMatchObject(
+      [
+        {
+          type: 'before-start',
+          ops: [8],
+          summary:
+            '1 report before the requested start: process 0 got revision 4 although it had asked for changes from ' +
+            'revision 20000 on',
+        },
+      ],
+    )
+    const later = { ...go(0, 20_000), result: { start: 20_000, from: 20_000, notices: log } }
+    expect(typesOf(...writes, open(0, 20_000), later)).toEqual(['before-start'])
+  })
+
+  test('a watch from the compacted revision lacks the delete there (etcd-io/etcd#18089)', () => {
+    const verdict = judge({}, ...writes, write(5, ['c', 7]), open(0, 4, [5, [['c', 7]]]))
+    expect(found(verdict)).toMatchObject([
+      {
+        type: 'missing',
+        ops: [4, 8],
+        summary:
+          '1 change missing from watches: process 0 covered revisions 4 to 5 without a=null of revision 4, ' +
+          'which process 9 wrote',
+      },
+    ])
+  })
+
+  test('a slow watch skips changes and is not told of the compaction (etcd-io/etcd#17529)', () => {
+    // No write was acknowledged: another watch is the proof.
+    const lost = writes.map((one): Op => ({ ...one, result: { changes: [] } }))
+    const verdict = judge({}, ...lost, open(0, 2, ...log), open(1, 2, log[0]!), go(1, 3, log[2]!))
+    expect(found(verdict)).toMatchObject([{ type: 'missing', ops: [6, 10] }])
+  })
+
+  test('a change follows the notice that all up to it were reported (etcd-io/etcd#15220)', () => {
+    expect(typesOf(...writes, open(0, 2, [4], ...log))).toEqual(['after-progress'])
+  })
+
+  test('a persistent watch goes silent (ZOOKEEPER-4466)', () => {
+    const silent = Array.from({ length: 12 }, () => go(0, 3))
+    const [first, ...others] = writes
+    const verdict = judge({}, open(0, 1), first!, go(0, 1, log[0]!), ...others, ...silent)
+    expect(found(verdict)).toMatchObject([{ type: 'undelivered', ops: [0, 6, 32] }])
+    const soon = judge({}, open(0, 1), first!, go(0, 1, log[0]!), ...others, ...silent.slice(4))
+    expect(soon.valid).toBe('unknown')
+  })
+
+  test('a transaction is reported in two parts, and a read is older than a report', () => {
+    const parts = open(0, 2, log[0]!, [3, [a2]], [3, [b3]], log[2]!)
+    expect(typesOf(...writes, parts, read(4))).toEqual(['split-transaction'])
+    expect(typesOf(...writes, open(0, 2, ...log), read(3))).toEqual(['unreadable'])
+  })
+})
+
+test('a history of something else, and one beyond the limits, is unknown', () => {
+  const other = [{ process: 0, type: 'invoke', f: 'add', value: 1 }] as const
+  expect(watchWith({})(History.from(other), unlimited)).toMatchObject({ valid: 'unknown' })
+  for (const value of [
+    null,
+    { from: 1 },
+    { from: 1, notices: [5] },
+    { from: 1, notices: [[1, [2]]] },
+  ])
+    expect(judge({}, { process: 0, f: 'watch', value: {}, result: value })).toMatchObject({
+      reason: expect.stringContaining('cannot read this history'),
+    })
+  const exceeded = { exceeded: () => 'out of time' }
+  expect(watchWith({})(History.from(other), exceeded)).toMatchObject({ reason: 'out of time' })
+})
+
+const changes: readonly Change[] = [a1, a2, b3, gone]
+const moments = {
+  start: fc.double({ min: 0, max: 1, noNaN: true }),
+  length: fc.double({ min: 0, max: 0.4, noNaN: true }),
+} as const
+const someChanges = fc.subarray([...changes], { minLength: 1, maxLength: 2 })
+const drawn = fc.record({
+  /** The real log: one transaction for each revision from 1 on. */
+  log: fc.array(someChanges, { minLength: 1, maxLength: 4 }),
+  outcomes: fc.array(fc.constantFrom('ok', 'ok', 'ok', 'info', 'fail'), {
+    minLength: 4,
+    maxLength: 4,
+  }),
+  writes: fc.array(fc.record(moments), { minLength: 4, maxLength: 4 }),
+  watches: fc.array(
+    fc.record({
+      ...moments,
+      process: fc.constantFrom(10, 10, 11),
+      from: fc.integer({ min: 1, max: 4 }),
+      first: fc.integer({ min: 1, max: 4 }),
+      to: fc.integer({ min: 0, max: 5 }),
+      continues: fc.boolean(),
+      /** Wrong notices, each inserted at some place; without changes, it is a progress notice. */
+      wrong: fc.array(fc.tuple(fc.nat(4), fc.nat(5), fc.option(someChanges, { nil: undefined })), {
+        maxLength: 2,
+      }),
+      isRight: fc.boolean(),
+    }),
+    { minLength: 1, maxLength: 4 },
+  ),
+  reads: fc.array(fc.record({ ...moments, revision: fc.nat(4) }), { maxLength: 1 }),
+})
+
+const historyOf = ({
+  log,
+  outcomes,
+  writes,
+  watches,
+  reads,
+}: typeof drawn extends fc.Arbitrary<infer T> ? T : never): History => {
+  const placed: { readonly at: number; readonly event: EventInput }[] = []
+  const place = (at: number, to: number, call: object, type: string, result: unknown): void => {
+    placed.push({ at, event: { ...call, type: 'invoke' } as EventInput })
+    placed.push({ at: to, event: { ...call, type, value: result } as EventInput })
+  }
+  log.forEach((some, nth) => {
+    const { start, length } = writes[nth]!
+    const call = { process: nth, f: 'write', value: { changes: some } }
+    const result = { changes: some, revision: nth + 1 }
+    // Most writes begin before the watches end.
+    place(start / 2, start / 2 + length, call, outcomes[nth]!, result)
+  })
+  // The calls of one process follow one another.
+  const free = new Map<number, number>()
+  for (const { start, length, process, from, to, continues, first, wrong, isRight } of watches) {
+    const begin = Math.max(start, free.get(process) ?? 0) + 0.01
+    const notices: Notice[] = log.flatMap((some, at): Notice[] =>
+      from <= at + 1 && at + 1 <= to ? [[at + 1, some]] : [],
+    )
+    if (!isRight)
+      for (const [at, revision, some] of wrong)
+        notices.splice(at, 0, some === undefined ? [revision] : [revision, some])
+    const isOpen = continues && free.has(process)
+    const call = { process, f: 'watch', value: isOpen ? {} : { from } }
+    const result = { start: isOpen ? Math.min(first, from) : from, from, notices }
+    place(begin, begin + length, call, 'ok', result)
+    free.set(process, begin + length)
+  }
+  for (const { start, length, revision } of reads)
+    place(start, start + length, { process: 12, f: 'read', value: null }, 'ok', revision)
+  return History.from(placed.toSorted((a, b) => a.at - b.at).map(({ event }) => event))
+}
+
+describe('on random histories', () => {
+  const check = watchWith({ promise: 'linearizable', graceMs: 0 })
+
+  test('exactly the definition is judged, and every proof is minimal', () => {
+    fc.assert(
+      fc.property(drawn.map(historyOf), (history) => {
+        const anomalies = found(check(history, unlimited))
+        const types = anomalies.map(({ type }) => type)
+        expect(types.toSorted()).toEqual([...watchViolations(history)].toSorted())
+        expectMinimalProofs(history, check)
+      }),
+      { numRuns, seed },
+    )
+  })
+})

@@ -1,0 +1,153 @@
+/**
+ * Locks as sequential models. An acquire must get a larger fencing token than all before it, so that a store
+ * can refuse former holders (Kleppmann, "How to do distributed locking", 2016). The holder of a reentrant lock
+ * may acquire it again with the same token, and must release it as often.
+ *
+ * A lease may end at any time after it has expired. Its former holder may still release the lock, which has no
+ * effect.
+ */
+import { type Model, NotInModel, type Recorded, type Settings } from '../../core/model.ts'
+import { type Exact, parseExactNumber } from '../../shared/exact-numbers.ts'
+import { type LockOp, mayBeSameOwner, type Owner, readLockOperation } from './operations.ts'
+
+export interface LockState {
+  readonly holder: Owner | undefined
+  /** How often the holder has acquired the lock without releasing it. */
+  readonly depth: number
+  readonly token: Exact | undefined
+  /** The largest token that was given to anybody. */
+  readonly largest: Exact
+  /** When the lease of the holder expires, ns. */
+  readonly until: number
+  /** The end of the latest lease that was used up, ns: nothing takes effect before it any more. */
+  readonly now: number
+  /** Owners whose leases may have ended before they released the lock. */
+  readonly lapsed: readonly Owner[]
+}
+
+type Release = Extract<LockOp, { f: 'release' }>
+type Acquire = Extract<LockOp, { f: 'acquire' }> & { readonly token: Exact | undefined }
+type Op = Acquire | Release
+
+const free: LockState = {
+  ...{ holder: undefined, depth: 0, token: undefined, largest: Number.NEGATIVE_INFINITY },
+  ...{ until: Number.POSITIVE_INFINITY, now: 0, lapsed: [] },
+}
+
+export interface LockKind {
+  readonly name: string
+  readonly summary: string
+  readonly reentrant: boolean
+}
+
+export const lockModel = ({ reentrant, ...named }: LockKind) => {
+  const configure = (settings: Settings = {}): Model<LockState, Op> => {
+    const init = initialState(settings.initial)
+    return {
+      ...{
+        ...named,
+        configure,
+        init,
+        operation,
+        stateKey,
+        opKey,
+        explains,
+        describe: describeOperation,
+      },
+      step: (state, op) => {
+        if (op.answered < state.now) return undefined
+        return op.f === 'release' ? release(state, op) : acquire(state, op, reentrant)
+      },
+      pure: () => false,
+      partition: (_op, key) => key,
+      // Without the operations of one owner the lock is free more often, and tokens still grow. But the initial holder
+      // would keep it, and an operation of unknown outcome may belong to another owner.
+      group: ({ owner, answered }) =>
+        answered < Number.POSITIVE_INFINITY && owner !== init.holder ? owner : undefined,
+    }
+  }
+  return configure
+}
+
+const operation = (recorded: Recorded): Op | undefined => {
+  const op = readLockOperation(recorded)
+  if (op?.f !== 'acquire' || typeof op.token !== 'string') return op as Op | undefined
+  throw new NotInModel(
+    `the fencing token ${op.token} is no whole number: expected one, for tokens must grow; ` +
+      'the checker lock-safety judges the holders alone',
+  )
+}
+
+/** @throws NotInModel */
+const initialState = (initial: unknown): LockState => {
+  if (initial === undefined || initial === null) return free
+  const given = typeof initial === 'object' ? initial : { holder: initial }
+  const { holder, token: last } = given as { readonly holder?: unknown; readonly token?: unknown }
+  const token = parseExactNumber(last)
+  const isOwner = typeof holder === 'number' || typeof holder === 'string'
+  if (
+    (!isOwner && holder !== undefined) ||
+    (token === undefined && (last !== undefined || !isOwner))
+  )
+    throw new NotInModel(
+      `initial state ${JSON.stringify(initial)}: expected the process that holds the lock, or ` +
+        '{"holder": process, "token": the last fencing token}',
+    )
+  const largest = token ?? free.largest
+  return holder === undefined ? { ...free, largest } : { ...free, largest, holder, depth: 1, token }
+}
+
+const acquire = (state: LockState, op: Acquire, reentrant: boolean): LockState | undefined => {
+  const { holder, depth, token, largest, until, now, lapsed } = state
+  const mayBeOver = until < Number.POSITIVE_INFINITY && until <= op.answered
+  if (holder !== undefined && reentrant && mayBeSameOwner(holder, op.owner)) {
+    const isSame = op.token !== undefined && op.token === token
+    if (isSame || (!mayBeOver && (op.token === undefined || token === undefined))) {
+      if (!isSame && op.token !== undefined && op.token <= largest) return undefined
+      return {
+        ...{ holder: typeof holder === 'string' ? holder : op.owner, depth: depth + 1, lapsed },
+        ...{ token: token ?? op.token, largest: isSame ? largest : (op.token ?? largest) },
+        ...{ until: op.until, now },
+      }
+    }
+  }
+  if (holder !== undefined && !mayBeOver) return undefined
+  if (op.token !== undefined && op.token <= largest) return undefined
+  return {
+    ...{ holder: op.owner, depth: 1, token: op.token, largest: op.token ?? largest },
+    until: op.until,
+    ...(holder === undefined
+      ? { now, lapsed }
+      : { now: Math.max(now, until), lapsed: withOwner(lapsed, holder) }),
+  }
+}
+
+const release = (state: LockState, { owner }: Release): LockState | undefined => {
+  const { holder, depth, largest, now, lapsed } = state
+  if (holder !== undefined && mayBeSameOwner(holder, owner))
+    return depth > 1 ? { ...state, depth: depth - 1 } : { ...free, largest, now, lapsed }
+  return lapsed.some((one) => mayBeSameOwner(one, owner)) ? state : undefined
+}
+
+const withOwner = (owners: readonly Owner[], owner: Owner): readonly Owner[] =>
+  owners.includes(owner) ? owners : [...owners, owner].sort()
+
+const stateKey = ({ holder, depth, token, largest, until, now, lapsed }: LockState): string =>
+  JSON.stringify([holder, depth, String(token), String(largest), String(until), now, ...lapsed])
+
+const opKey = (op: Op): string =>
+  JSON.stringify(
+    op.f === 'release'
+      ? [op.owner, String(op.answered)]
+      : [op.owner, String(op.answered), String(op.token), String(op.until)],
+  )
+
+const explains = (cause: Op, effect: Op): boolean =>
+  cause.f === 'acquire'
+    ? effect.f === 'release' && mayBeSameOwner(effect.owner, cause.owner)
+    : effect.f === 'acquire'
+
+const describeOperation = (op: Op): string => {
+  if (op.f === 'release') return 'released the lock'
+  return op.token === undefined ? 'acquired the lock' : `acquired the lock with token ${op.token}`
+}

@@ -1,0 +1,153 @@
+/**
+ * How many operations a system answers, and how long it answers none: before, during and after the faults. An
+ * operation is answered if it completed ok, or failed without an error, as a refused compare-and-set does. It
+ * counts for the phase in which it was invoked.
+ *
+ * A gap is a time without an answer while operations are pending. A time in which none is pending counts only
+ * between operations that were not answered. A gap over several phases counts for each with its part.
+ *
+ * These are statistics, never a violation. Jepsen's `stats` has the counts, and no gaps. O(n).
+ */
+import type { Checker, CheckerPlugin, Stats } from '../core/checker.ts'
+import {
+  FAIL,
+  type History,
+  INVOKE,
+  NEMESIS,
+  NONE,
+  OK,
+  UNEXPLAINED,
+} from '../core/history/history.ts'
+import { defineChecker } from '../shared/define-checker.ts'
+import {
+  type FaultWindow,
+  findFaultWindows,
+  findWindowAt,
+  type Phase,
+  phases,
+} from '../shared/fault-windows.ts'
+import type { Meter } from '../shared/limits.ts'
+import { roundToThousandths } from '../shared/quantiles.ts'
+
+export const availability: Checker = defineChecker('availability', (history, meter) => {
+  const windows = findFaultWindows(history)
+  const tallies = countAnswered(history, windows, meter)
+  const gapsMs = history.timed ? findLongestGaps(history, windows, meter) : {}
+  const stats: Record<string, number | string> = {}
+  for (const phase of phases) {
+    Object.assign(stats, makeStats(history, tallies, phase))
+    const gapMs = gapsMs[phase]
+    if (gapMs !== undefined) stats[`gapMs.${phase}`] = roundToThousandths(gapMs)
+  }
+  return { valid: true, stats }
+})
+
+/** Whether the operation invoked at a position was answered. */
+export const isAnswer = (history: History, position: number): boolean => {
+  const { type, partner } = history.columns
+  const completion = partner[position]!
+  if (completion === NONE) return false
+  if (type[completion] === OK) return true
+  return type[completion] === FAIL && [undefined, UNEXPLAINED].includes(history.error(completion))
+}
+
+interface Tally {
+  all: number
+  answered: number
+}
+
+/** By kind of operation. O(n) */
+const countAnswered = (
+  history: History,
+  windows: readonly FaultWindow[],
+  meter: Meter,
+): readonly Readonly<Record<Phase, Tally>>[] => {
+  const { type, process, f, time } = history.columns
+  const none = (): Tally => ({ all: 0, answered: 0 })
+  const tallies = history.fs.map(() => ({ before: none(), during: none(), after: none() }))
+  let window = 0
+  for (let position = 0; position < history.length; position++) {
+    meter.step()
+    if (type[position] !== INVOKE || process[position] === NEMESIS) continue
+    window = findWindowAt(windows, time[position]!, window)
+    const tally = tallies[f[position]!]![windows[window]!.phase]
+    tally.all++
+    if (isAnswer(history, position)) tally.answered++
+  }
+  return tallies
+}
+
+/** `answered.PHASE`, and by kind of operation `answered.PHASE.F`; empty if none was invoked. */
+const makeStats = (
+  { fs }: History,
+  tallies: readonly Readonly<Record<Phase, Tally>>[],
+  phase: Phase,
+): Stats => {
+  const invoked = fs.map((f, at) => ({ f, ...tallies[at]![phase] })).filter(({ all }) => all > 0)
+  if (invoked.length === 0) return {}
+  const total = invoked.reduce((sum, { all }) => sum + all, 0)
+  const answers = invoked.reduce((sum, { answered }) => sum + answered, 0)
+  return {
+    [`operations.${phase}`]: total,
+    [`answered.${phase}`]: roundToThousandths(answers / total),
+    ...Object.fromEntries(
+      invoked.map(({ f, all, answered }) => [
+        `answered.${phase}.${f}`,
+        roundToThousandths(answered / all),
+      ]),
+    ),
+  }
+}
+
+const findLongestGaps = (
+  history: History,
+  windows: readonly FaultWindow[],
+  meter: Meter,
+): Readonly<Partial<Record<Phase, number>>> => {
+  const { type, process, partner, time } = history.columns
+  const longestMs: Partial<Record<Phase, number>> = {}
+  let window = 0
+  /** Gaps come in order. */
+  const note = (from: number, to: number): void => {
+    while (window < windows.length - 1 && from >= windows[window]!.to) window++
+    for (let at = window; at < windows.length && windows[at]!.from < to; at++) {
+      const { phase, from: begin, to: end } = windows[at]!
+      const ms = (Math.min(to, end) - Math.max(from, begin)) / 1e6
+      longestMs[phase] = Math.max(longestMs[phase] ?? 0, ms)
+    }
+  }
+  /** How many operations are pending. */
+  let open = 0
+  /** When the current gap began; undefined if no operation has been pending since the last answer. */
+  let since: number | undefined
+  /** When the last operation of the gap ended without an answer, and when the next one was invoked after that. */
+  let idle = 0
+  let resumed: number | undefined
+  for (let position = 0; position < history.length; position++) {
+    meter.step()
+    if (process[position] === NEMESIS) continue
+    const now = time[position]!
+    if (type[position] === INVOKE) {
+      if (since === undefined) since = now
+      else if (open === 0) resumed = now
+      open++
+      continue
+    }
+    open--
+    if (isAnswer(history, partner[position]!)) {
+      if (since !== undefined) note(since, resumed === undefined ? now : idle)
+      if (resumed !== undefined) note(resumed, now)
+      since = open > 0 ? now : undefined
+    } else if (open === 0) idle = now
+    resumed = undefined
+  }
+  const end = time[history.length - 1]!
+  if (since !== undefined) note(since, open > 0 && resumed === undefined ? end : idle)
+  if (resumed !== undefined) note(resumed, end)
+  return longestMs
+}
+
+export default {
+  summary: 'share of answered operations and longest outage, before, during and after faults',
+  check: availability,
+} satisfies CheckerPlugin

@@ -1,0 +1,86 @@
+/**
+ * Latencies and rates: quantiles of the time from invocation to completion, by kind of operation and outcome,
+ * before, during and after the faults, and completions per second. An operation counts for the phase of its
+ * invocation. Never a violation; `unknown` if the history has no times.
+ *
+ * Jepsen draws these as `latency-graph` and `rate-graph`. Quantiles are by nearest rank. O(n log n).
+ */
+import type { Checker, CheckerPlugin, Stats } from '../core/checker.ts'
+import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
+import { defineChecker } from '../shared/define-checker.ts'
+import { findFaultWindows, findWindowAt, phases } from '../shared/fault-windows.ts'
+import type { Meter } from '../shared/limits.ts'
+import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
+
+export const latency: Checker = defineChecker('latency', (history, meter) => {
+  if (!history.timed)
+    return { valid: 'unknown', reason: 'latencies need times, and the events have none' }
+  const samples = collectLatencies(history, meter)
+  const stats: Record<string, number | string> = { ...measureRates(history) }
+  const width = phases.length * outcomes.length
+  history.fs.forEach((f, at) => {
+    for (let slot = 0; slot < width; slot++) {
+      const values = samples[at * width + slot]!
+      const phase = phases[slot % phases.length]!
+      const outcome = outcomes[Math.floor(slot / phases.length)]!
+      if (values.length > 0) stats[`count.${f}.${outcome}.${phase}`] = values.length
+      Object.assign(stats, summarizeQuantiles(`latencyMs.${f}.${outcome}.${phase}`, values))
+      meter.poll()
+    }
+  })
+  return { valid: true, stats }
+})
+
+const outcomes: readonly string[] = ['invoke', 'ok', 'fail', 'info']
+
+/** Latencies in ms by kind of operation, outcome and kind of time. */
+const collectLatencies = (history: History, meter: Meter): readonly (readonly number[])[] => {
+  const { type, process, f, partner, time } = history.columns
+  const windows = findFaultWindows(history)
+  const width = phases.length * outcomes.length
+  const samples = Array.from({ length: history.fs.length * width }, (): number[] => [])
+  let window = 0
+  for (let position = 0; position < history.length; position++) {
+    meter.step()
+    const completion = partner[position]!
+    if (type[position] !== INVOKE || process[position] === NEMESIS || completion === NONE) continue
+    window = findWindowAt(windows, time[position]!, window)
+    const phase = phases.indexOf(windows[window]!.phase)
+    const slot = f[position]! * width + type[completion]! * phases.length + phase
+    samples[slot]!.push((time[completion]! - time[position]!) / 1e6)
+    meter.bytes += 8
+  }
+  return samples
+}
+
+/** Completions of each outcome a second, over the whole history and in its busiest second. */
+const measureRates = (history: History): Stats => {
+  const { type, process, time } = history.columns
+  const { length } = history
+  const seconds = (time[length - 1]! - time[0]!) / 1e9
+  const numbers: Record<string, number> = {}
+  outcomes.forEach((outcome, code) => {
+    if (code === INVOKE) return
+    let all = 0
+    let most = 0
+    let current = -1
+    let inSecond = 0
+    for (let position = 0; position < length; position++) {
+      if (type[position] !== code || process[position] === NEMESIS) continue
+      const second = Math.floor(time[position]! / 1e9)
+      inSecond = second === current ? inSecond + 1 : 1
+      current = second
+      most = Math.max(most, inSecond)
+      all++
+    }
+    if (all === 0) return
+    if (seconds > 0) numbers[`perSecond.${outcome}`] = roundToThousandths(all / seconds)
+    numbers[`perSecond.${outcome}.max`] = most
+  })
+  return numbers
+}
+
+export default {
+  summary: 'latencies and rates by operation and outcome, before, during and after faults',
+  check: latency,
+} satisfies CheckerPlugin

@@ -1,0 +1,118 @@
+/**
+ * Counts, latencies and rate, and whether the run did enough to mean anything. The verdict is unknown
+ * (`too-few-operations`) if a kind of operation never succeeded. Never a violation.
+ */
+import type { Checker, CheckerPlugin, Stats } from '../core/checker.ts'
+import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
+import { readObservations } from '../shared/fault-events.ts'
+import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
+
+export interface StatsOptions {
+  /** The `f`s that need ok operations; every `f` that was invoked, unless given. */
+  readonly needs?: readonly string[]
+}
+
+/** Statistics, and `unknown: vacuous` when the run did less than it needs to mean anything. */
+export const stats =
+  ({ needs }: StatsOptions = {}): Checker =>
+  (history) => {
+    const counts = countOperations(history)
+    const reason =
+      explainTooFew(counts, needs ?? [...counts.byF.keys()]) ??
+      explainNoSuccess(history) ??
+      (counts.okInMain === 0 ? 'no ok operation in the main phase' : undefined)
+    const numbers = { stats: makeStats(history, counts) }
+    return reason === undefined
+      ? { valid: true, ...numbers }
+      : { valid: 'unknown', code: 'too-few-operations', reason: `vacuous: ${reason}`, ...numbers }
+  }
+
+interface Counts {
+  readonly byF: Map<string, { ok: number; fail: number; info: number; latenciesMs: number[] }>
+  ok: number
+  /** ok operations invoked while faults come and go; all of them when the history has no phases. */
+  okInMain: number
+}
+
+const countOperations = (history: History): Counts => {
+  const { type, process, f, partner, time } = history.columns
+  const { timed } = history
+  const [from, to] = findMainPhase(history)
+  const counts: Counts = { byF: new Map(), ok: 0, okInMain: 0 }
+  for (let position = 0; position < history.length; position++) {
+    if (type[position] !== INVOKE || process[position] === NEMESIS) continue
+    const name = history.fs[f[position]!]!
+    let entry = counts.byF.get(name)
+    if (entry === undefined) {
+      entry = { ok: 0, fail: 0, info: 0, latenciesMs: [] }
+      counts.byF.set(name, entry)
+    }
+    const completion = partner[position]!
+    const outcome = completion === NONE ? NONE : type[completion]
+    if (outcome === FAIL) entry.fail++
+    else if (outcome !== OK) entry.info++
+    else {
+      entry.ok++
+      if (timed) entry.latenciesMs.push((time[completion]! - time[position]!) / 1e6)
+      counts.ok++
+      if (time[position]! >= from && time[position]! < to) counts.okInMain++
+    }
+  }
+  return counts
+}
+
+/** From when to when faults come and go, in ns. */
+const findMainPhase = (history: History): readonly [from: number, to: number] => {
+  let from = 0
+  let to = Number.POSITIVE_INFINITY
+  for (const observation of readObservations(history)) {
+    if (observation.kind !== 'phase') continue
+    if (observation.phase === 'main') from = observation.time
+    else if (observation.time < to) to = observation.time
+  }
+  return [from, to]
+}
+
+const explainTooFew = ({ byF }: Counts, needs: readonly string[]): string | undefined => {
+  const missing = needs.find((f) => (byF.get(f)?.ok ?? 0) === 0)
+  if (missing === undefined) return undefined
+  const entry = byF.get(missing)
+  const rest = entry === undefined ? 'none invoked' : `${entry.fail} fail, ${entry.info} info`
+  return `0 ok operations of ${missing} (${rest}), at least 1 needed`
+}
+
+/** Why a history shows nothing, whatever its checkers say: no operation of a client succeeded. */
+export const explainNoSuccess = ({ columns, length }: History): string | undefined => {
+  const { type, process } = columns
+  let invoked = 0
+  for (let position = 0; position < length; position++) {
+    if (process[position] === NEMESIS) continue
+    if (type[position] === OK) return undefined
+    if (type[position] === INVOKE) invoked++
+  }
+  return invoked === 0
+    ? 'the history has no client operations'
+    : `none of its ${invoked} operations succeeded`
+}
+
+const makeStats = (history: History, counts: Counts): Stats => {
+  const numbers: Record<string, number | string> = {}
+  const all: number[] = []
+  for (const [f, entry] of counts.byF) {
+    numbers[`ok.${f}`] = entry.ok
+    numbers[`fail.${f}`] = entry.fail
+    numbers[`info.${f}`] = entry.info
+    Object.assign(numbers, summarizeQuantiles(`latencyMs.${f}`, entry.latenciesMs))
+    for (const latency of entry.latenciesMs) all.push(latency)
+  }
+  const { time } = history.columns
+  const seconds =
+    history.length === 0 || !history.timed ? 0 : (time[history.length - 1]! - time[0]!) / 1e9
+  if (seconds > 0) numbers.okPerSecond = roundToThousandths(counts.ok / seconds)
+  return Object.assign(numbers, summarizeQuantiles('latencyMs', all))
+}
+
+export default {
+  summary: 'counts, latencies and rates; unknown if the run has too few operations to judge',
+  check: stats(),
+} satisfies CheckerPlugin

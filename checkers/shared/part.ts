@@ -1,0 +1,187 @@
+/**
+ * Reads a history through a model and splits it into parts, one for each independent object. Intervals are
+ * positions of events, not clock readings, so events with equal times keep the order of the file. Operations
+ * that the model does not read, and indeterminate operations that change no state, are left out.
+ */
+import { FAIL, type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
+import { numberFor } from '../core/maps.ts'
+import { type Model, NotInModel, type Part, type Primitive, type Recorded } from '../core/model.ts'
+import { sortedIndices } from './sorting.ts'
+
+/** `end` of a pending operation: it may take effect at any time after its invocation, or never. */
+export const NEVER = 2 ** 31 - 1
+
+/** The parts of a history in the order of their first invocations. @throws NotInModel */
+export const splitIntoParts = <S, O>(history: History, model: Model<S, O>): readonly Part<O>[] => {
+  const { whole, group, keys } = readOperations(history, model)
+  if (keys.length === 1) return [{ ...whole, key: keys[0] }]
+  return splitByGroup(whole, group).map((part, at) => ({ ...part, key: keys[at] }))
+}
+
+/** All operations of a history as one part, with the number of the key of each. @throws NotInModel */
+export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
+  const { type, partner, key } = history.columns
+  const ops: O[] = []
+  const column = (): Int32Array => new Int32Array(history.length)
+  const [start, end, returns, group] = [column(), column(), column(), column()]
+  let returned = 0
+  const numbers = new Map<Key | undefined, number>()
+  // By position of a completion: 1 + the number of its operation, if that counts.
+  const completed = new Int32Array(history.length)
+  for (let position = 0; position < history.length; position++) {
+    if (type[position] !== INVOKE) {
+      if (completed[position]! > 0) returns[returned++] = completed[position]! - 1
+      continue
+    }
+    const op = readOperation(history, model, position)
+    if (op === undefined) continue
+    const number = ops.push(op) - 1
+    const known = hasKnownOutcome(history, position)
+    start[number] = position
+    end[number] = known ? partner[position]! : NEVER
+    group[number] = numberFor(numbers, model.partition?.(op, history.keys[key[position]!]))
+    if (known) completed[partner[position]!] = number + 1
+  }
+  const { length } = ops
+  const whole: Part<O> = {
+    ...{ key: undefined, ops, returns: returns.slice(0, returned) },
+    ...{ start: start.slice(0, length), end: end.slice(0, length) },
+  }
+  return { whole, group: group.slice(0, length), keys: [...numbers.keys()] }
+}
+
+/** The operations of one object that were invoked at these positions (ascending). @throws NotInModel */
+export const readPart = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  key: Key | undefined,
+  positions: readonly number[],
+): Part<O> => {
+  const { partner } = history.columns
+  const ops = positions.map((position) => readOperation(history, model, position)!)
+  const end = Int32Array.from(positions, (position) =>
+    hasKnownOutcome(history, position) ? partner[position]! : NEVER,
+  )
+  const returns = sortedIndices(end).filter((number) => end[number] !== NEVER)
+  return { key, ops, start: Int32Array.from(positions), end, returns }
+}
+
+const hasKnownOutcome = ({ columns: { type, partner } }: History, position: number): boolean =>
+  type[partner[position]!] === OK || type[partner[position]!] === FAIL
+
+/** The operation invoked at a position as the model reads it; undefined if it is left out. @throws NotInModel */
+export const readOperation = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  position: number,
+): O | undefined => {
+  const { columns } = history
+  if (columns.process[position] === NEMESIS) return undefined
+  const recorded = getRecorded(history, position)
+  try {
+    const op = model.operation(recorded)
+    return op !== undefined && recorded.outcome === 'info' && model.pure(op) ? undefined : op
+  } catch (error) {
+    if (!(error instanceof NotInModel)) throw error
+    throw new NotInModel(`operation ${columns.index[position]}: ${error.message}`)
+  }
+}
+
+export const getRecorded = (history: History, position: number): Recorded => {
+  const { columns } = history
+  const completion = columns.partner[position]!
+  const type = completion === NONE ? NONE : columns.type[completion]!
+  return {
+    process: columns.process[position]!,
+    f: history.fs[columns.f[position]!]!,
+    value: columns.value.at(position),
+    outcome: type === OK ? 'ok' : type === FAIL ? 'fail' : 'info',
+    result: completion === NONE ? undefined : columns.value.at(completion),
+    error: completion !== NONE && history.error(completion) !== undefined,
+    from: columns.time[position]!,
+    ...(completion === NONE ? {} : { to: columns.time[completion]! }),
+  }
+}
+
+export const restrictPart = <O>(part: Part<O>, keep: readonly number[]): Part<O> => {
+  const renumbered = new Int32Array(part.ops.length).fill(-1)
+  keep.forEach((op, number) => {
+    renumbered[op] = number
+  })
+  const returns = part.returns.filter((op) => renumbered[op]! >= 0)
+  return selectOperations(
+    part,
+    keep,
+    Array.from(returns, (op) => renumbered[op]!),
+  )
+}
+
+/** @param returns those of `numbers` that have an end, by their places there */
+const selectOperations = <O>(
+  { key, ops, start, end }: Part<O>,
+  numbers: readonly number[],
+  returns: readonly number[],
+): Part<O> => {
+  const own = Int32Array.from(numbers)
+  return {
+    ...{ key, ops: numbers.map((number) => ops[number]!), returns: Int32Array.from(returns) },
+    start: own.map((number) => start[number]!),
+    end: own.map((number) => end[number]!),
+  }
+}
+
+/** The parts of the operations that have the same group, without those of one group. O(n). */
+export const splitByGroup = <O>(
+  part: Part<O>,
+  group: Int32Array,
+  without?: number,
+): readonly Part<O>[] => {
+  const parts = new Map<number, { readonly numbers: number[]; readonly returns: number[] }>()
+  const place = new Int32Array(part.ops.length)
+  for (let number = 0; number < group.length; number++) {
+    if (group[number] === without) continue
+    let draft = parts.get(group[number]!)
+    if (draft === undefined) {
+      draft = { numbers: [], returns: [] }
+      parts.set(group[number]!, draft)
+    }
+    place[number] = draft.numbers.length
+    draft.numbers.push(number)
+  }
+  for (const number of part.returns)
+    if (group[number] !== without) parts.get(group[number]!)!.returns.push(place[number]!)
+  return Array.from(parts.values(), ({ numbers, returns }) =>
+    selectOperations(part, numbers, returns),
+  )
+}
+
+/** Equal operations share a class; the search compares classes. */
+export interface OperationClasses<O> {
+  readonly of: Int32Array
+  /** One operation of each class. */
+  readonly ops: readonly O[]
+  readonly pure: Uint8Array
+  /** Whether each class forgets the state, in a model of growing states. */
+  readonly forgetful: Uint8Array | undefined
+}
+
+export const classifyOperations = <S, O>(
+  part: Part<O>,
+  model: Model<S, O>,
+): OperationClasses<O> => {
+  const of = new Int32Array(part.ops.length)
+  const ops: O[] = []
+  const byKey = new Map<Primitive, number>()
+  part.ops.forEach((op, number) => {
+    const cls = numberFor(byKey, model.opKey(op))
+    if (cls === ops.length) ops.push(op)
+    of[number] = cls
+  })
+  const { growing } = model
+  return {
+    of,
+    ops,
+    pure: Uint8Array.from(ops, (op) => (model.pure(op) ? 1 : 0)),
+    forgetful: growing && Uint8Array.from(ops, (op) => (growing.forgets(op) ? 1 : 0)),
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * A history of registers in columns: what each operation observed and what it installed, as versions. A version is
+ * a value of one key. A million operations as objects would cost more than judging them.
+ *
+ * The columns hold what the model `cas-register` reads. A compare-and-set that failed and told what it saw is a
+ * read. Operations that did not happen, and reads without an answer, are left out.
+ */
+
+import {
+  FAIL,
+  type History,
+  INFO,
+  INVOKE,
+  type Key,
+  NEMESIS,
+  NONE,
+  OK,
+} from '../../core/history/history.ts'
+import { ownValue } from '../../core/maps.ts'
+import { NotInModel, type RegisterSettings } from '../../core/model.ts'
+import { NEVER } from '../part.ts'
+import { Versions } from './versions.ts'
+
+/** The operations that count, numbered in the order of their invocations; one entry each a column. */
+export class Registers {
+  private keys: Int32Array | undefined
+  private processes: Int32Array | undefined
+
+  constructor(
+    readonly history: History,
+    readonly size: number,
+    /** Position of the invocation in the history. */
+    readonly start: Int32Array,
+    /** Position of the completion, or NEVER: it may take effect at any time after its invocation, or not. */
+    readonly end: Int32Array,
+    /** The version that was there when it took effect, or NONE where it does not tell. */
+    readonly observed: Int32Array,
+    /** The version that it left behind, or NONE where it changes nothing. */
+    readonly installed: Int32Array,
+    /** Failed compare-and-sets that did not tell what they saw: operation → the version it was not. */
+    readonly differs: ReadonlyMap<number, number>,
+    /** The first versions are the initial ones of the keys: key k starts with version k. */
+    readonly versions: Versions,
+  ) {}
+
+  /** Number of the key; keys are numbered as in `history.keys`, and no key comes after all of them. */
+  get key(): Int32Array {
+    this.keys ??= this.start.map((position) => keyAt(this.history, position))
+    return this.keys
+  }
+
+  get process(): Int32Array {
+    this.processes ??= this.start.map((position) => this.history.columns.process[position]!)
+    return this.processes
+  }
+}
+
+/** The number of the key of the event at a position; no key comes after all the others. */
+export const keyAt = ({ columns: { key }, keys }: History, position: number): number =>
+  key[position] === NONE ? keys.length : key[position]!
+
+/** The key's name, or undefined for operations without one. */
+export const keyName = ({ history }: Registers, key: number): Key | undefined => history.keys[key]
+
+/** O(n). @throws NotInModel for an operation that registers do not have */
+export const registers = (history: History, settings: RegisterSettings): Registers => {
+  const { length, columns } = history
+  const { type, partner, process, value } = columns
+  const kinds = Uint8Array.from(history.fs, (f) => ownValue(kindOf, f) ?? OTHER)
+  const versions = initialVersions(history, settings)
+  // The loop below is the hot one: columns in local names, one object at the end.
+  const start = new Int32Array(length)
+  const end = new Int32Array(length)
+  const observed = new Int32Array(length)
+  const installed = new Int32Array(length)
+  const differs = new Map<number, number>()
+  let size = 0
+  for (let position = 0; position < length; position++) {
+    if (type[position] !== INVOKE || process[position] === NEMESIS) continue
+    const completion = partner[position]!
+    const outcome = completion === NONE ? INFO : type[completion]!
+    const kind = kinds[columns.f[position]!]!
+    const key = keyAt(history, position)
+    let saw = NONE
+    let left = NONE
+    if (kind === READ) {
+      if (outcome !== OK) continue
+      saw = versions.at(key, value, completion)
+    } else if (kind === WRITE) {
+      if (outcome === FAIL) continue
+      left = versions.at(key, value, position)
+    } else {
+      if (kind !== CAS || !settings.cas) throw strange(history, position, settings)
+      if (value.listLength(position) < 2) throw noPair(history, position)
+      if (outcome === FAIL) {
+        if (settings.failedCas === 'drop' || history.error(completion) !== undefined) continue
+        if (value.listLength(completion) >= 3) saw = versions.element(key, value, completion, 2)
+        else differs.set(size, versions.element(key, value, position, 0))
+      } else {
+        saw = versions.element(key, value, position, 0)
+        left = versions.element(key, value, position, 1)
+        // Nobody knows whether it happened, and it changes nothing if it did.
+        if (outcome === INFO && saw === left) continue
+      }
+    }
+    start[size] = position
+    end[size] = outcome === INFO ? NEVER : completion
+    observed[size] = saw
+    installed[size] = left
+    size++
+  }
+  const cut = (full: Int32Array): Int32Array => full.subarray(0, size)
+  return new Registers(
+    ...([history, size, cut(start), cut(end), cut(observed), cut(installed)] as const),
+    ...([differs, versions] as const),
+  )
+}
+
+const initialVersions = (
+  { keys, columns, length }: History,
+  { initial, initialOf }: RegisterSettings,
+): Versions => {
+  const first = initialOf === undefined ? initial : (key: number) => initialOf(keys[key])
+  return new Versions(keys.length + 1, first, (length >> 1) + 1, columns.value.span)
+}
+
+const OTHER = 0
+const READ = 1
+const WRITE = 2
+const CAS = 3
+const kindOf: Readonly<Record<string, number>> = { read: READ, write: WRITE, cas: CAS }
+
+const noPair = ({ columns: { index, value } }: History, position: number): NotInModel =>
+  new NotInModel(
+    `operation ${index[position]}: cas of ${JSON.stringify(value.at(position)) ?? 'nothing'}: ` +
+      'expected [from, to]',
+  )
+
+const strange = (history: History, position: number, { cas }: RegisterSettings): NotInModel =>
+  new NotInModel(
+    `operation ${history.columns.index[position]}: ` +
+      `f ${JSON.stringify(history.fs[history.columns.f[position]!])}: expected read${cas ? ', write or cas' : ' or write'}`,
+  )

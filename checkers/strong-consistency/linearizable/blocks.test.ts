@@ -1,0 +1,66 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { unlimited } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import type { RegisterSettings } from '../../core/model.ts'
+import casRegister from '../../models/cas-register.ts'
+import { splitIntoParts } from '../../shared/part.ts'
+import { registers } from '../../shared/registers/registers.ts'
+import { bruteForce, only } from '../../testing/histories.ts'
+import { runsOf } from '../../testing/runs.ts'
+import { type Odds, uniqueHistories } from '../../testing/unique.ts'
+import { Blocks } from './blocks.ts'
+import { decideFailedCas } from './failed-cas.ts'
+import { linearizable } from './index.ts'
+import { createProblem, createSearch } from './problem.ts'
+import { VersionChains } from './version-chains.ts'
+
+const numRuns = runsOf(2500)
+
+const settings: RegisterSettings = { initial: null, failedCas: 'observe', cas: true }
+const check = linearizable(casRegister)
+
+/** The verdict of the blocks alone; undefined where they leave it open. */
+const byBlocks = (history: History): boolean | undefined => {
+  const chains = new VersionChains(registers(history, settings), unlimited)
+  if (chains.repeats.includes(1)) return undefined
+  const undecided = decideFailedCas(chains, new Blocks(chains))
+  if (chains.contradictions.size > 0) return false
+  return undecided.size > 0 ? undefined : true
+}
+
+const bySearch = (history: History): boolean =>
+  splitIntoParts(history, casRegister).every(
+    (part) => createSearch(createProblem(part, casRegister)).run(1e6) === 'linearizable',
+  )
+
+describe('blocks agree with the search and with the definition', () => {
+  const kinds: Record<string, Odds> = {
+    'where all is known': { unknown: 0, wrong: 15, tells: true },
+    'where much is indeterminate': { unknown: 35, wrong: 10, tells: true },
+    'where failed compare-and-sets do not tell what they saw': {
+      ...{ unknown: 15, wrong: 10, tells: false },
+    },
+  }
+  for (const [kind, odds] of Object.entries(kinds))
+    test(kind, () => {
+      const seen = { true: 0, false: 0, undefined: 0 }
+      fc.assert(
+        fc.property(uniqueHistories(8, odds), (history) => {
+          const linear = bySearch(history)
+          const found = byBlocks(history)
+          seen[`${found}`]++
+          if (found !== undefined) expect(found).toBe(linear)
+          const verdict = check(history, unlimited)
+          expect(verdict.valid).toBe(linear)
+          if (history.length < 14) expect(bruteForce(history, casRegister)).toBe(linear)
+          if (verdict.valid !== false) return
+          for (const { ops } of verdict.anomalies)
+            expect(bruteForce(only(history, ops), casRegister)).toBe(false)
+        }),
+        { numRuns, seed: 20261121 },
+      )
+      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 25)
+      expect(seen.undefined).toBeLessThan((seen.true + seen.false) / 20)
+    })
+})

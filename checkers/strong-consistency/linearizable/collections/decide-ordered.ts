@@ -1,0 +1,102 @@
+/**
+ * Decides a queue, stack or priority queue in which every element is inserted once.
+ *
+ * Removals of unknown outcome may have removed elements that were never returned. The history is linearizable if
+ * it is without these removals, and a violation if it is one even when all such elements may be gone from the
+ * first of them on. Otherwise the removals get the elements that had to be gone first; if that does not work, the
+ * search decides.
+ */
+import type { Model, Part } from '../../../core/model.ts'
+import type { CollectionOp } from '../../../models/shared/collection-op.ts'
+import { NEVER } from '../../../shared/part.ts'
+import { indicesWhere } from '../../../shared/sorting.ts'
+import { decidePriorityQueue, findPriorityQueueDeadlines } from './decide-priority-queue.ts'
+import { decideQueue, findQueueDeadlines } from './decide-queue.ts'
+import { decideStack, findStackDeadlines } from './decide-stack.ts'
+import { type Lifetimes, NOBODY, readLifetimes, type Suspects } from './lifetimes.ts'
+import { LeastAfter } from './trees.ts'
+
+/** Called between steps with the size of the tables. @throws OutOfLimits */
+export type Poll = (bytes: number) => void
+
+export type CollectionKind = Exclude<NonNullable<Model['collection']>, 'set'>
+
+interface Order {
+  /** Undefined if the history is linearizable. */
+  readonly decide: (all: Lifetimes, poll: Poll) => Suspects | undefined
+  /** By when each element must have been removed. */
+  readonly deadlines: (all: Lifetimes) => Int32Array
+}
+
+const orders: Readonly<Record<CollectionKind, Order>> = {
+  queue: { decide: decideQueue, deadlines: findQueueDeadlines },
+  stack: { decide: decideStack, deadlines: findStackDeadlines },
+  'priority-queue': { decide: decidePriorityQueue, deadlines: findPriorityQueueDeadlines },
+}
+
+/** Operations that violate together: all of one element, or one that found nothing. */
+export interface OrderedViolation {
+  readonly units: readonly (readonly number[])[]
+  /** Whether removals of unknown outcome matter, because an element was never returned. */
+  readonly takes: boolean
+}
+
+export type Decision = 'linearizable' | 'undecided' | OrderedViolation
+
+export const decideOrdered = (
+  part: Part<CollectionOp>,
+  kind: CollectionKind,
+  poll: Poll,
+): Decision => {
+  const order = orders[kind]
+  poll(part.ops.length * 80)
+  const all = readLifetimes(part)
+  if (all === undefined) return 'undecided'
+  if ('impossible' in all) return { units: [all.impossible], takes: false }
+  const strict = order.decide(all, poll)
+  if (strict === undefined) return 'linearizable'
+  const left = indicesWhere(all.size, (i) => all.remove[i] === NOBODY)
+  if (all.takes.length === 0 || left.length === 0) return toViolation(all, strict)
+  const generous = withRemovals(all, left, () => all.takes[0]!)
+  const suspects = order.decide(generous, poll)
+  if (suspects !== undefined) return toViolation(all, suspects)
+  const assigned = assignRemovals(all, left, order)
+  return order.decide(assigned, poll) === undefined ? 'linearizable' : 'undecided'
+}
+
+/** Assigns the elements with the earliest deadlines to the earliest removals of unknown outcome. */
+const assignRemovals = (all: Lifetimes, left: readonly number[], order: Order): Lifetimes => {
+  const deadlines = order.deadlines(all)
+  const empties = new LeastAfter(all.span + 1, NEVER)
+  all.emptyFrom.forEach((from, d) => {
+    empties.put(from, all.emptyTo[d]!)
+  })
+  for (const i of left) deadlines[i] = Math.min(deadlines[i]!, empties.from(all.insertTo[i]!))
+  const urgent = left
+    .filter((i) => deadlines[i] !== NEVER)
+    .sort((a, b) => deadlines[a]! - deadlines[b]!)
+  return withRemovals(all, urgent.slice(0, all.takes.length), (place) => all.takes[place]!)
+}
+
+/** The lifetimes with removals of some elements that begin at a rank and end at any time. */
+const withRemovals = (
+  all: Lifetimes,
+  elements: readonly number[],
+  from: (place: number) => number,
+): Lifetimes => {
+  const removeFrom = all.removeFrom.slice()
+  elements.forEach((i, place) => {
+    removeFrom[i] = from(place)
+  })
+  return { ...all, removeFrom }
+}
+
+const toViolation = (all: Lifetimes, { elements, empties }: Suspects): OrderedViolation => ({
+  units: [
+    ...elements
+      .toSorted((a, b) => a - b)
+      .map((i) => [all.insert[i]!, all.remove[i]!].filter((op) => op !== NOBODY)),
+    ...empties.map((d) => [all.empties[d]!]),
+  ],
+  takes: elements.some((i) => all.remove[i] === NOBODY),
+})

@@ -1,0 +1,149 @@
+/**
+ * Decides a part of a history without the search if possible: independent objects are separated, and queues,
+ * stacks, priority queues and sets in which every element is inserted once are decided in near-linear time.
+ */
+import type { Anomaly, Limits } from '../../../core/checker.ts'
+import type { History } from '../../../core/history/history.ts'
+import { getObjectModel, type Model, type Part } from '../../../core/model.ts'
+import type { SetOp } from '../../../models/set.ts'
+import type { CollectionOp } from '../../../models/shared/collection-op.ts'
+import { checkLimits } from '../../../shared/limits.ts'
+import { minimize } from '../../../shared/minimize.ts'
+import { restrictPart } from '../../../shared/part.ts'
+import { indicesWhere } from '../../../shared/sorting.ts'
+import { explainViolation } from '../explain-violation.ts'
+import { minimizeViolation } from '../minimize-violation.ts'
+import { createProblem, createSearch, runSearch } from '../problem.ts'
+import { findPartOrderError } from '../verify-order.ts'
+import { type CollectionKind, decideOrdered } from './decide-ordered.ts'
+import { describeCollectionViolation } from './describe-violation.ts'
+import { decideElements, type Remainder } from './set-elements.ts'
+import { decideWholeReads } from './set-reads.ts'
+import { splitByObject } from './split-by-object.ts'
+
+/** A violation with its proof, or the parts that the search must decide: none if the part is linearizable. */
+export type PartDecision<O> =
+  | { readonly prove: () => Anomaly }
+  | { readonly left: readonly Part<O>[] }
+
+export const decidePart = <S, O>(
+  history: History,
+  part: Part<O>,
+  every: Model<S, O>,
+  limits: Limits,
+): PartDecision<O> => {
+  const model = getObjectModel(every, part.key)
+  const { collection } = model
+  const undecided = (parts: readonly Part<O>[]): PartDecision<O> => ({
+    left: parts.flatMap((one) => searchReduced(history, one, model, limits)),
+  })
+  if (collection === undefined) return undecided(splitByObject(part, model))
+  // `Model.collection` promises which operations these are.
+  const settled =
+    collection === 'set'
+      ? decideSetPart(history, part as Part<never>, model as Model, limits)
+      : decideOrderedPart(
+          history,
+          part as Part<never>,
+          model as Model<unknown, never>,
+          collection,
+          limits,
+        )
+  return 'left' in settled ? undecided((settled as { left: readonly Part<O>[] }).left) : settled
+}
+
+/**
+ * Searches the reduced form of a part (`Model.reduced`) if its answer is not always certain. Nothing is left if
+ * it finds a linearization; only the certain operations are left if these violate the model.
+ */
+const searchReduced = <S, O>(
+  { columns: { index } }: History,
+  part: Part<O>,
+  model: Model<S, O>,
+  limits: Limits,
+): readonly Part<O>[] => {
+  const reduced = model.reduced?.(part)
+  if (reduced?.certain === undefined) return [part]
+  const most = PATIENCE + part.ops.length * 8
+  const search = createSearch(createProblem(reduced.part, reduced.model))
+  if (runSearch(search, limits, most) === 'linearizable') {
+    const order = reduced.legalOrder(search.order()).map((op) => index[part.start[op]!]!)
+    if (findPartOrderError(part, model, order, index) === undefined) return []
+  }
+  const certain = restrictPart(part, reduced.certain)
+  const outcome = runSearch(createSearch(createProblem(certain, model)), limits, most)
+  return [outcome === 'violation' ? certain : part]
+}
+
+const decideOrderedPart = (
+  history: History,
+  part: Part<CollectionOp>,
+  model: Model<unknown, CollectionOp>,
+  kind: CollectionKind,
+  limits: Limits,
+): PartDecision<CollectionOp> => {
+  const poll = (bytes: number): void => checkLimits(limits, bytes)
+  const decision = decideOrdered(part, kind, poll)
+  if (decision === 'linearizable') return { left: [] }
+  if (decision === 'undecided') return { left: [part] }
+  const { units, takes } = decision
+  const violates = (some: Part<CollectionOp>): boolean => {
+    const answer = decideOrdered(some, kind, poll)
+    if (answer !== 'undecided') return answer !== 'linearizable'
+    return (
+      some.ops.length <= FEW &&
+      createSearch(createProblem(some, model)).run(PATIENCE) === 'violation'
+    )
+  }
+  const prove = (): Anomaly => {
+    const unknown = takes ? indicesWhere(part.ops.length, (op) => part.ops[op]!.f === 'take') : []
+    const withUnknown = (some: readonly (readonly number[])[]): Part<CollectionOp> =>
+      restrictPart(
+        part,
+        [...unknown, ...some.flat()].sort((a, b) => a - b),
+      )
+    const fewest = minimize(units, (some) => violates(withUnknown(some)))
+    const proof = minimizeBySearch(withUnknown(fewest), model, limits)
+    return createAnomaly(
+      history,
+      proof,
+      describeCollectionViolation(history, proof, model) ?? explainViolation(history, proof, model),
+    )
+  }
+  return { prove }
+}
+
+/** The most operations and configurations of a search while a proof is minimized. */
+const FEW = 64
+const PATIENCE = 100_000
+
+const decideSetPart = (
+  history: History,
+  part: Part<SetOp>,
+  model: Model,
+  limits: Limits,
+): PartDecision<SetOp> => {
+  const whole = part.ops.some(({ f }) => f === 'read')
+  const remainder: Remainder<SetOp> = whole ? decideWholeReads(part) : decideElements(part)
+  if ('undecided' in remainder) return { left: remainder.undecided }
+  const prove = (): Anomaly => {
+    const proof = minimizeBySearch(restrictPart(part, remainder.impossible), model, limits)
+    return createAnomaly(history, proof, explainViolation(history, proof, model))
+  }
+  return { prove }
+}
+
+/** The fewest operations that still violate the model; all if a short search does not find the violation. */
+const minimizeBySearch = <S, O>(part: Part<O>, model: Model<S, O>, limits: Limits): Part<O> => {
+  const asked = createProblem(part, model)
+  const search = createSearch(asked)
+  return search.run(PATIENCE) === 'violation'
+    ? restrictPart(part, minimizeViolation(asked, search, limits))
+    : part
+}
+
+const createAnomaly = (
+  { columns: { index } }: History,
+  proof: Part<unknown>,
+  { type, summary }: { readonly type: string; readonly summary: string },
+): Anomaly => ({ type, summary, ops: Array.from(proof.start, (at) => index[at]!) })

@@ -1,0 +1,109 @@
+/**
+ * Decides a set with reads of the whole set, in which every element is added once and none is removed. The reads
+ * must contain each other, which orders everything in layers: the elements of the smallest read, the reads that
+ * returned them, the elements that the next larger read adds, and so on. The set is linearizable exactly if no
+ * operation completed before one of an earlier layer was invoked. O(n log n + the elements read).
+ */
+import type { Part, Primitive } from '../../../core/model.ts'
+import type { SetOp } from '../../../models/set.ts'
+import { NEVER } from '../../../shared/part.ts'
+import type { Remainder } from './set-elements.ts'
+
+type Read = Extract<SetOp, { f: 'read' }>
+
+export const decideWholeReads = (part: Part<SetOp>): Remainder<SetOp> => {
+  const adds = new Map<Primitive, number>()
+  const reads: number[] = []
+  for (let number = 0; number < part.ops.length; number++) {
+    const op = part.ops[number]!
+    if (op.f === 'read') reads.push(number)
+    else if (op.f === 'add' && !adds.has(op.value)) adds.set(op.value, number)
+    else return { undecided: [part] }
+  }
+  const layers = new ReadLayers(part, adds, reads)
+  const impossible = layers.build() ?? layers.contradiction()
+  if (impossible === undefined) return { undecided: [] }
+  return { impossible: layers.withAdds(impossible) }
+}
+
+class ReadLayers {
+  private readonly layers: number[][] = []
+  private readonly layerOf = new Map<Primitive, number>()
+  private readonly readOf: number[] = []
+
+  constructor(
+    private readonly part: Part<SetOp>,
+    private readonly adds: ReadonlyMap<Primitive, number>,
+    private readonly reads: readonly number[],
+  ) {}
+
+  /** Returns reads that contradict each other, if there are any. */
+  build(): readonly number[] | undefined {
+    const bySize = this.reads.toSorted((a, b) => this.seen(a).size - this.seen(b).size)
+    for (const read of bySize) {
+      const wrong = this.put(read)
+      if (wrong !== undefined) return wrong
+    }
+    const unread = [...this.adds]
+      .filter(([value, add]) => !this.layerOf.has(value) && this.part.end[add] !== NEVER)
+      .map(([, add]) => add)
+    this.layers.push(unread)
+    return undefined
+  }
+
+  private put(read: number): readonly number[] | undefined {
+    const seen = this.seen(read)
+    const before = this.readOf.at(-1)
+    const size = before === undefined ? -1 : this.seen(before).size
+    let known = 0
+    for (const value of seen) {
+      if (!this.adds.has(value)) return [read]
+      if (this.layerOf.has(value)) known++
+    }
+    if (before !== undefined && known < size) return [before, read]
+    if (seen.size > size) {
+      for (const value of seen)
+        if (!this.layerOf.has(value)) this.layerOf.set(value, this.readOf.length)
+      const fresh = [...seen].filter((value) => this.layerOf.get(value) === this.readOf.length)
+      this.layers.push(fresh.map((value) => this.adds.get(value)!))
+      this.layers.push([])
+      this.readOf.push(read)
+    }
+    this.layers.at(-1)!.push(read)
+    return undefined
+  }
+
+  /** Operations of which the later one, by layer, completed before the other was invoked. */
+  contradiction(): readonly number[] | undefined {
+    const { start, end, ops } = this.part
+    let latest = -1
+    for (const [at, layer] of this.layers.entries()) {
+      for (const later of layer) {
+        if (latest < 0 || end[later]! > start[latest]!) continue
+        // Two adds contradict each other only by a read between them.
+        const adds = ops[latest]!.f === 'add' && ops[later]!.f === 'add'
+        return adds ? [latest, later, this.readOf[(at - 1) >> 1]!] : [latest, later]
+      }
+      for (const one of layer) if (latest < 0 || start[one]! > start[latest]!) latest = one
+    }
+    return undefined
+  }
+
+  /** The operations with all adds of the elements that they read, ascending. */
+  withAdds(numbers: readonly number[]): readonly number[] {
+    if (numbers.length === 1) return numbers
+    const all = new Set(numbers)
+    for (const number of numbers) {
+      if (this.part.ops[number]!.f !== 'read') continue
+      for (const value of this.seen(number)) {
+        const add = this.adds.get(value)
+        if (add !== undefined) all.add(add)
+      }
+    }
+    return [...all].sort((a, b) => a - b)
+  }
+
+  private seen(read: number): ReadonlySet<Primitive> {
+    return (this.part.ops[read] as Read).elements
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * Splits a part into independent objects, each of which is checked on its own (Herlihy and Wing's locality).
+ * The elements of a set are independent unless a read returns the whole set; registers are independent unless a
+ * transaction accesses both.
+ */
+import { numberFor, rootOf } from '../../../core/maps.ts'
+import type { Model, Part, Primitive } from '../../../core/model.ts'
+import { splitByGroup } from '../../../shared/part.ts'
+
+/** The independent parts in the order of their first operations. O(n α(n)). */
+export const splitByObject = <S, O>(part: Part<O>, model: Model<S, O>): readonly Part<O>[] => {
+  if (model.touches === undefined) return [part]
+  const ties = new TiedObjects()
+  const object = new Int32Array(part.ops.length)
+  for (let number = 0; number < object.length; number++) {
+    const touched = model.touches(part.ops[number]!)
+    if (touched === undefined) return [part]
+    object[number] = ties.tie(touched)
+  }
+  return splitByGroup(
+    part,
+    object.map((one) => ties.root(one)),
+  )
+}
+
+/** Which objects the same operations access. */
+class TiedObjects {
+  private readonly numbers = new Map<Primitive | symbol, number>()
+  private readonly parent: number[] = []
+
+  /** Ties objects together and returns one of them; an operation on none is an object of its own. */
+  tie(names: readonly Primitive[]): number {
+    let first: number | undefined
+    for (const name of names) {
+      const object = this.number(name)
+      if (first === undefined) first = object
+      else this.parent[this.root(object)] = this.root(first)
+    }
+    return first ?? this.number(Symbol('object'))
+  }
+
+  root(object: number): number {
+    return rootOf(this.parent, object)
+  }
+
+  private number(name: Primitive | symbol): number {
+    const number = numberFor(this.numbers, name)
+    if (number === this.parent.length) this.parent.push(number)
+    return number
+  }
+}

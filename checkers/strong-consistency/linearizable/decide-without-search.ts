@@ -1,0 +1,136 @@
+/**
+ * Decides as much of a history as possible before the search. Registers take linear time: keys whose written
+ * values never repeat are decided (blocks.ts), and of the other keys most violations are found
+ * (find-stale-reads.ts). Collections in which every element is inserted once take near-linear time
+ * (../collections).
+ */
+import type { Anomaly, Limits } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import type { Model, RegisterSettings } from '../../core/model.ts'
+import { checkLimits } from '../../shared/limits.ts'
+import { classifyOperations, NEVER, splitIntoParts } from '../../shared/part.ts'
+import {
+  keyAt,
+  type Registers,
+  registers as registersOf,
+} from '../../shared/registers/registers.ts'
+import { Blocks } from './blocks.ts'
+import { decidePart } from './collections/decide-part.ts'
+import { decideFailedCas } from './failed-cas.ts'
+import { findStaleReads } from './find-stale-reads.ts'
+import { createClassifiedProblem, type Problem } from './problem.ts'
+import { proveContradiction, proveStaleRead } from './prove-violation.ts'
+import { classifyKey, groupByKey } from './register-parts.ts'
+import type { UndecidedPart } from './search-parts.ts'
+import { VersionChains } from './version-chains.ts'
+
+export interface FastDecision<O> {
+  readonly operations: number
+  readonly indeterminate: number
+  readonly keys: number
+  /** How many keys violate the model; `anomalies` proves the first of them. */
+  readonly violations: number
+  readonly anomalies: readonly Anomaly[]
+  /** Parts that need the search; empty if a violation was found. */
+  readonly undecided: readonly UndecidedPart<O>[]
+}
+
+const MOST_SHOWN = 10
+
+const COLUMNS_BYTES = 32
+
+/** @throws NotInModel @throws OutOfLimits */
+export const decideWithoutSearch = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  limits: Limits,
+): FastDecision<O> => {
+  const { ends, keys, proofs, undecided } =
+    model.registers === undefined
+      ? decideParts(history, model, limits)
+      : decideRegisters(history, model, model.registers, limits)
+  return {
+    operations: ends.reduce((sum, end) => sum + end.length, 0),
+    indeterminate: ends.reduce((sum, end) => sum + countEqual(end, NEVER), 0),
+    ...{ keys, violations: proofs.length },
+    anomalies: proofs.slice(0, MOST_SHOWN).map((prove) => prove()),
+    undecided: proofs.length > 0 ? [] : undecided,
+  }
+}
+
+interface Decided<O> {
+  /** The completions of all operations. */
+  readonly ends: readonly Int32Array[]
+  readonly keys: number
+  /** One for each key that violates the model. */
+  readonly proofs: readonly (() => Anomaly)[]
+  readonly undecided: readonly UndecidedPart<O>[]
+}
+
+const decideParts = <S, O>(history: History, model: Model<S, O>, limits: Limits): Decided<O> => {
+  const all = splitIntoParts(history, model)
+  const decisions = all.map((part) => decidePart(history, part, model, limits))
+  const left = decisions.flatMap((one) => ('left' in one ? one.left : []))
+  return {
+    ends: all.map(({ end }) => end),
+    keys: all.length,
+    proofs: decisions.flatMap((one) => ('prove' in one ? [one.prove] : [])),
+    undecided: left.map((part) => () => ({ part, classes: classifyOperations(part, model) })),
+  }
+}
+
+const decideRegisters = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  settings: RegisterSettings,
+  limits: Limits,
+): Decided<O> => {
+  checkLimits(limits, history.length * COLUMNS_BYTES)
+  const all = registersOf(history, settings)
+  const chains = new VersionChains(all, limits)
+  const left = findUndecidedKeys(chains)
+  const pollChains = (): void => chains.poll(all.size * 16)
+  const staleReads = left.size === 0 ? new Map() : findStaleReads(all, left, pollChains)
+  const undecided = left.size === 0 ? [] : groupByKey(all, left)
+  const violations = [...chains.contradictions.values()].map((contradiction) => ({
+    at: contradiction.ops.reduce((latest, op) => Math.max(latest, all.start[op]!), -1),
+    prove: () => proveContradiction(chains, contradiction, model, limits),
+  }))
+  for (const one of undecided) {
+    const staleRead = staleReads.get(one.key)
+    if (staleRead === undefined) continue
+    const whole = (): Problem<S, O> => createClassifiedProblem(classifyKey(all, model, one), model)
+    const prove = (): Anomaly => proveStaleRead(all, staleRead, whole, model, limits)
+    violations.push({ at: all.start[staleRead.observer]!, prove })
+  }
+  return {
+    ends: [all.end],
+    keys: countKeys(all),
+    proofs: violations.sort((a, b) => a.at - b.at).map(({ prove }) => prove),
+    undecided: undecided.map((one) => () => classifyKey(all, model, one)),
+  }
+}
+
+/** Keys whose values repeat, or with failed compare-and-sets that blocks cannot decide. */
+const findUndecidedKeys = (chains: VersionChains): ReadonlySet<number> => {
+  const { repeats } = chains
+  const left = new Set<number>()
+  for (let key = 0; key < repeats.length; key++) if (repeats[key] === 1) left.add(key)
+  if (left.size === repeats.length) return left
+  const blocks = new Blocks(chains)
+  for (const key of decideFailedCas(chains, blocks)) left.add(key)
+  return left
+}
+
+const countKeys = ({ history, start, versions }: Registers): number => {
+  if (versions.keys === 1) return Math.min(1, start.length)
+  const seen = new Uint8Array(versions.keys)
+  for (let op = 0; op < start.length; op++) seen[keyAt(history, start[op]!)] = 1
+  return countEqual(seen, 1)
+}
+
+const countEqual = (column: Int32Array | Uint8Array, wanted: number): number => {
+  let found = 0
+  for (let at = 0; at < column.length; at++) if (column[at] === wanted) found++
+  return found
+}

@@ -1,0 +1,61 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import casRegister from '../../models/cas-register.ts'
+import { splitIntoParts } from '../../shared/part.ts'
+import { bruteForce, lines, randomHistories } from '../../testing/histories.ts'
+import { runsOf } from '../../testing/runs.ts'
+import { casSubject } from '../../testing/subjects.ts'
+import { explainViolation } from './explain-violation.ts'
+
+const numRuns = runsOf(15_000)
+
+describe('a proof is named', () => {
+  test('never where there is none: what the names stand for is impossible in a right history', () => {
+    let right = 0
+    fc.assert(
+      fc.property(randomHistories(casSubject, 7), (history) => {
+        if (!bruteForce(history, casRegister)) return
+        right++
+        for (const part of splitIntoParts(history, casRegister)) {
+          const { type, summary } = explainViolation(history, part, casRegister)
+          expect(type).toBe('nonlinearizable')
+          expect(summary).toMatch(/^key .: (no order of these|.*not possible in any order$)/)
+        }
+      }),
+      { numRuns, seed: 20261121 },
+    )
+    expect(right).toBeGreaterThan(numRuns / 4)
+  })
+
+  test('and tells of a write that failed and would have explained it', () => {
+    const told = (...text: readonly string[]): string => {
+      const history = lines(...text)
+      return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister)
+        .summary
+    }
+    const read = ['1 invoke read', '1 ok read 7']
+    expect(told(...read)).toMatch(/although 7 had not been written by then$/)
+    expect(told('0 invoke write 7', '0 fail write 7', ...read)).toMatch(
+      /although 7 had not been written by then; the write that process 0 began at event 0 failed$/,
+    )
+    expect(told('0 invoke write 8', '0 fail write 8', ...read)).toMatch(/by then$/)
+    expect(told(...read, '0 invoke write 7', '0 fail write 7')).toMatch(/by then$/)
+  })
+
+  test('with times in seconds, finer where milliseconds do not tell them apart', () => {
+    const told = (unit: number): string => {
+      const events = [...lines('0 invoke read', '0 ok read 7')].map((event) => ({
+        ...event,
+        time: 2e9 + event.time * unit,
+      }))
+      const history = lines('0 invoke read', '0 ok read 7')
+      events.forEach(({ time }, at) => {
+        history.columns.time[at] = time
+      })
+      return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister)
+        .summary
+    }
+    expect(told(5e6)).toContain('process 0 read 7 between 2.000 and 2.005 s')
+    expect(told(5e3)).toContain('process 0 read 7 between 2.000000 and 2.000005 s')
+  })
+})

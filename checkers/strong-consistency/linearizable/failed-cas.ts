@@ -1,0 +1,118 @@
+/**
+ * Failed compare-and-sets that do not tell which value they saw, on registers whose installed values never
+ * repeat. Each shows that a version was absent at some moment between its invocation and its completion.
+ * Whether all of them fit is NP-complete, so three answers are possible:
+ * - They fit, if they do in the legal order with every operation as early as possible, or with every operation
+ *   as late as possible.
+ * - One is wrong, if its version was certainly there from before its invocation until after its completion.
+ * - Otherwise the key is left to the general search.
+ */
+import { NONE } from '../../core/history/history.ts'
+import { NEVER } from '../../shared/part.ts'
+import { type Blocks, findLegalOrder } from './blocks.ts'
+import type { VersionChains } from './version-chains.ts'
+
+const REACH = 64
+
+/** Adds certain violations to the contradictions. @returns the keys that stay undecided */
+export const decideFailedCas = (chains: VersionChains, blocks: Blocks): ReadonlySet<number> => {
+  const { differs, key } = chains.registers
+  const open = [...differs].filter(([op]) => chains.isOpen(key[op]!))
+  if (open.length === 0) return new Set()
+  const order = findLegalOrder(chains, blocks)
+  const early = findMisfits(chains, open, scheduleEarliest(chains, order))
+  const late = findMisfits(chains, open, scheduleLatest(chains, order))
+  const undecided = new Set<number>()
+  for (const [op, version] of open) {
+    const one = key[op]!
+    if (!early.has(one) || !late.has(one)) continue
+    undecided.add(one)
+    const wrong = findProofOfPresence(chains, op, version)
+    if (wrong !== undefined) chains.contradict(one, [chains.registers.start[op]!, ...wrong])
+  }
+  return new Set([...undecided].filter((one) => chains.isOpen(one)))
+}
+
+/** The positions between which each version is the current one; NEVER for one that never is. */
+interface Schedule {
+  readonly from: Int32Array
+  readonly to: Int32Array
+}
+
+/** The keys with a failed compare-and-set that does not fit a schedule. */
+const findMisfits = (
+  { registers }: VersionChains,
+  open: readonly (readonly [op: number, version: number])[],
+  { from, to }: Schedule,
+): ReadonlySet<number> => {
+  const { key, start, end } = registers
+  const wrong = open.filter(
+    ([op, version]) => !(from[version]! > start[op]! || to[version]! < end[op]!),
+  )
+  return new Set(wrong.map(([op]) => key[op]!))
+}
+
+const scheduleEarliest = ({ registers }: VersionChains, order: Int32Array): Schedule => {
+  const { key, start, observed, installed, versions } = registers
+  const { from, to } = createSchedule(versions.size)
+  const now = new Int32Array(versions.keys).fill(-1)
+  const current = Int32Array.from(now, (_, one) => one)
+  from.fill(-1, 0, versions.keys)
+  for (const op of order) {
+    const one = key[op]!
+    now[one] = Math.max(now[one]!, start[op]!)
+    const version = installed[op]!
+    if (version === NONE || version === observed[op]) continue
+    to[current[one]!] = now[one]!
+    from[version] = now[one]!
+    current[one] = version
+  }
+  return { from, to }
+}
+
+const scheduleLatest = ({ registers }: VersionChains, order: Int32Array): Schedule => {
+  const { key, end, observed, installed, versions } = registers
+  const { from, to } = createSchedule(versions.size)
+  const now = new Int32Array(versions.keys).fill(NEVER)
+  const until = now.slice()
+  for (let at = order.length - 1; at >= 0; at--) {
+    const op = order[at]!
+    const one = key[op]!
+    now[one] = Math.min(now[one]!, end[op]!)
+    const version = installed[op]!
+    if (version === NONE || version === observed[op]) continue
+    to[version] = until[one]!
+    from[version] = now[one]!
+    until[one] = now[one]!
+  }
+  from.fill(-1, 0, versions.keys)
+  to.set(until)
+  return { from, to }
+}
+
+const createSchedule = (size: number): Schedule => ({
+  from: new Int32Array(size).fill(NEVER),
+  to: new Int32Array(size).fill(NEVER),
+})
+
+/** Positions of events which show that a version was there during all of `op`. */
+const findProofOfPresence = (
+  chains: VersionChains,
+  op: number,
+  version: number,
+): number[] | undefined => {
+  const { start, end, installed, versions } = chains.registers
+  const { consumer, firstEnd, lastStart } = chains
+  const taken = consumer[version] === NONE ? NONE : start[consumer[version]!]!
+  const after = Math.max(lastStart[version]!, taken)
+  if (after < end[op]!) return undefined
+  if (version < versions.keys) return [after]
+  let installer = chains.installer(version)
+  for (let reach = 0; reach < REACH && installer !== NONE; reach++) {
+    const here = installed[installer]!
+    const before = Math.min(end[installer]!, firstEnd[here]!)
+    if (before < start[op]!) return [before, after]
+    installer = consumer[here]!
+  }
+  return undefined
+}

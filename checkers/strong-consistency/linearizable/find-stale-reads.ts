@@ -1,0 +1,128 @@
+/**
+ * Finds most violations of registers in linear time, also where values repeat: reads of a value that had certainly
+ * been overwritten. Another operation shows another value, and lies between the last completion of all writes of
+ * the value and the read. There are no false alarms; the search decides keys without a stale read.
+ */
+import { NONE } from '../../core/history/history.ts'
+import { NEVER } from '../../shared/part.ts'
+import type { Registers } from '../../shared/registers/registers.ts'
+import { POLL_MASK } from './version-chains.ts'
+
+export interface StaleRead {
+  /** The operation that saw an overwritten value, or one that had not been written. */
+  readonly observer: number
+  /** The operation that shows another value in between; NONE if the value had not been written. */
+  readonly between: number
+  /** The last write of the value; NONE for the initial value. */
+  readonly install: number
+}
+
+/** The first stale read of each key. O(events). */
+export const findStaleReads = (
+  registers: Registers,
+  wanted: ReadonlySet<number>,
+  poll: () => void,
+): ReadonlyMap<number, StaleRead> => {
+  const refuter = new StaleReadFinder(registers)
+  const found = new Map<number, StaleRead>()
+  const { key, start } = registers
+  const opAt = getOperationsByPosition(registers, wanted)
+  for (let position = 0; position < opAt.length; position++) {
+    if ((position & POLL_MASK) === 0) poll()
+    const op = opAt[position]! - 1
+    if (op < 0 || found.has(key[op]!)) continue
+    if (start[op] === position) refuter.begin(op)
+    else {
+      const refutation = refuter.finish(op)
+      if (refutation !== undefined) found.set(key[op]!, refutation)
+    }
+  }
+  return found
+}
+
+/** For each event of the wanted keys 1 + the number of its operation. */
+const getOperationsByPosition = (registers: Registers, wanted: ReadonlySet<number>): Int32Array => {
+  const { history, size, key, start, end } = registers
+  const all = wanted.size === registers.versions.keys
+  const opAt = new Int32Array(history.length)
+  for (let op = 0; op < size; op++) {
+    if (!all && !wanted.has(key[op]!)) continue
+    opAt[start[op]!] = op + 1
+    if (end[op] !== NEVER) opAt[end[op]!] = op + 1
+  }
+  return opAt
+}
+
+class StaleReadFinder {
+  /** By version: the write that completes last of those invoked so far, or NONE. */
+  private readonly lastInstall: Int32Array
+  /** By key: the completed operation that was invoked last. */
+  private readonly latest: Int32Array
+  /** By key: the completed operation invoked last that shows another value than `latest`. */
+  private readonly other: Int32Array
+  /** By operation: both, as of its invocation. */
+  private readonly latestThen: Int32Array
+  private readonly otherThen: Int32Array
+
+  constructor(private readonly registers: Registers) {
+    const { versions, size } = registers
+    this.lastInstall = new Int32Array(versions.size).fill(NONE)
+    this.latest = new Int32Array(versions.keys).fill(NONE)
+    this.other = new Int32Array(versions.keys).fill(NONE)
+    this.latestThen = new Int32Array(size)
+    this.otherThen = new Int32Array(size)
+  }
+
+  begin(op: number): void {
+    const { key, end, observed, installed } = this.registers
+    const version = installed[op]!
+    if (version !== NONE && version !== observed[op]) {
+      const last = this.lastInstall[version]!
+      if (last === NONE || end[op]! > end[last]!) this.lastInstall[version] = op
+    }
+    this.latestThen[op] = this.latest[key[op]!]!
+    this.otherThen[op] = this.other[key[op]!]!
+  }
+
+  finish(op: number): StaleRead | undefined {
+    const version = this.registers.observed[op]!
+    const refutation = version === NONE ? undefined : this.refute(op, version)
+    this.show(op)
+    return refutation
+  }
+
+  private refute(observer: number, version: number): StaleRead | undefined {
+    const { start, end, versions } = this.registers
+    const install = this.lastInstall[version]!
+    if (install === NONE && version >= versions.keys)
+      return { observer, between: NONE, install: NONE }
+    const latest = this.latestThen[observer]!
+    const between =
+      latest !== NONE && this.shown(latest) === version ? this.otherThen[observer]! : latest
+    if (between === NONE) return undefined
+    const gone = install === NONE || end[install]! < start[between]!
+    return gone ? { observer, between, install } : undefined
+  }
+
+  private show(op: number): void {
+    const { key, start } = this.registers
+    const value = this.shown(op)
+    if (value === NONE) return
+    const one = key[op]!
+    const latest = this.latest[one]!
+    if (latest === NONE) this.latest[one] = op
+    else if (start[op]! > start[latest]!) {
+      if (this.shown(latest) !== value) this.other[one] = latest
+      this.latest[one] = op
+    } else if (this.shown(latest) !== value) {
+      const other = this.other[one]!
+      if (other === NONE || start[op]! > start[other]!) this.other[one] = op
+    }
+  }
+
+  /** The version that the register held when the operation had taken effect, or NONE. */
+  private shown(op: number): number {
+    const { observed, installed } = this.registers
+    return installed[op] === NONE ? observed[op]! : installed[op]!
+  }
+}

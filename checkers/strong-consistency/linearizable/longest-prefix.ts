@@ -1,0 +1,95 @@
+/**
+ * How far a linearization of a violating part gets: the longest prefix of its completions that can be
+ * linearized, and the operation that cannot follow, as Knossos and Porcupine show it.
+ */
+import type { Limits } from '../../core/checker.ts'
+import type { History, Key } from '../../core/history/history.ts'
+import { type Part, show } from '../../core/model.ts'
+import { NEVER } from '../../shared/part.ts'
+import { createSearch, getFoundOrder, type Problem, runSearch } from './problem.ts'
+
+/** Operations are named by the `index` of their invocations. */
+export interface LongestPrefix {
+  readonly key: Key | undefined
+  /**
+   * The linearized prefix: all operations that completed before `stuck`, and pending ones that had to take
+   * effect.
+   */
+  readonly ops: readonly number[]
+  /** How many operations precede `ops`, if the list was shortened. */
+  readonly before?: number
+  /** The states after the last of `ops`: at most a hundred. */
+  readonly states: readonly string[]
+  /** The operation whose completion no linearization explains. */
+  readonly stuck: number
+  /** Operations invoked before the completion of `stuck` that are not in `ops`, `stuck` included. */
+  readonly pending: readonly number[]
+}
+
+const MOST_STATES = 100
+
+export const findLongestPrefix = <S, O>(
+  history: History,
+  problem: Problem<S, O>,
+  limits: Limits,
+): LongestPrefix => {
+  const { part } = problem
+  let end = searchToEnd(problem, limits).deepest
+  let prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
+  // A search that looks ahead may fail at a later return before it has found the first one that is impossible.
+  while (!prefix.found) {
+    end = prefix.deepest
+    prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
+  }
+  const stuck = part.returns[end]!
+  const name = (number: number): number => history.columns.index[part.start[number]!]!
+  const done = new Set(prefix.order)
+  const pending: number[] = []
+  part.start.forEach((start, number) => {
+    if (start < part.end[stuck]! && !done.has(number)) pending.push(number)
+  })
+  return {
+    key: part.key,
+    ops: prefix.order.map(name),
+    states: showStates(problem, prefix.order),
+    stuck: name(stuck),
+    pending: pending.map(name),
+  }
+}
+
+/** The part as known just before a return: operations that complete later are pending. */
+const cutBeforeReturn = <S, O>(problem: Problem<S, O>, end: number): Problem<S, O> => {
+  const { part, classes } = problem
+  const returns = part.returns.subarray(0, end)
+  const at = part.end[part.returns[end]!]!
+  const begun = part.start.findIndex((start) => start > at)
+  const length = begun < 0 ? part.start.length : begun
+  const known = part.end.subarray(0, length).map((one) => (one < at ? one : NEVER))
+  const prefix: Part<O> = {
+    ...{ key: part.key, ops: part.ops.slice(0, length), returns },
+    ...{ start: part.start.subarray(0, length), end: known },
+  }
+  return { ...problem, part: prefix, classes: { ...classes, of: classes.of.subarray(0, length) } }
+}
+
+interface SearchedProblem {
+  readonly found: boolean
+  readonly order: readonly number[]
+  readonly deepest: number
+}
+
+export const searchToEnd = <S, O>(problem: Problem<S, O>, limits: Limits): SearchedProblem => {
+  const search = createSearch(problem)
+  const found = runSearch(search, limits) === 'linearizable'
+  return { found, order: found ? getFoundOrder(problem, search) : [], deepest: search.deepest }
+}
+
+const showStates = <S, O>({ part, model }: Problem<S, O>, order: readonly number[]): string[] => {
+  const texts: string[] = []
+  let state = model.init
+  order.forEach((number, at) => {
+    state = model.step(state, part.ops[number]!) ?? state
+    if (at >= order.length - MOST_STATES) texts.push(show(model.stateKey(state)))
+  })
+  return texts
+}

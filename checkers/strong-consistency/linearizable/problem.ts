@@ -1,0 +1,82 @@
+/**
+ * A part with everything that the search derives from the classes of its operations. Smaller problems, as the
+ * minimization needs many, share these.
+ */
+import type { Limits } from '../../core/checker.ts'
+import { getObjectModel, type Model, type Part } from '../../core/model.ts'
+import { checkLimits } from '../../shared/limits.ts'
+import { classifyOperations, type OperationClasses, restrictPart } from '../../shared/part.ts'
+import { Effects } from './effects.ts'
+import { Machine } from './machine.ts'
+import { RegisterValues } from './register-values.ts'
+import { type Outcome, type Rules, Search } from './search.ts'
+import { planSearch } from './search-plan.ts'
+
+export interface Problem<S, O> {
+  readonly part: Part<O>
+  readonly model: Model<S, O>
+  readonly classes: OperationClasses<O>
+  readonly effects: Effects<S, O>
+  readonly machine: Machine<S, O>
+}
+
+export type Classified<O> = Pick<Problem<never, O>, 'part' | 'classes'>
+
+export const createProblem = <S, O>(part: Part<O>, model: Model<S, O>): Problem<S, O> =>
+  createClassifiedProblem({ part, classes: classifyOperations(part, model) }, model)
+
+export const createClassifiedProblem = <S, O>(
+  { part, classes }: Classified<O>,
+  every: Model<S, O>,
+): Problem<S, O> => {
+  const model = getObjectModel(every, part.key)
+  return {
+    ...{ part, model, classes },
+    effects: new Effects(classes, model),
+    machine: new Machine(model, classes.ops),
+  }
+}
+
+/** The problem with these operations alone; `keep` is ascending. */
+export const restrictProblem = <S, O>(
+  whole: Problem<S, O>,
+  keep: readonly number[],
+): Problem<S, O> => {
+  const of = Int32Array.from(keep, (op) => whole.classes.of[op]!)
+  return { ...whole, part: restrictPart(whole.part, keep), classes: { ...whole.classes, of } }
+}
+
+export const createSearch = <S, O>(of: Problem<S, O>, rules?: Rules): Search => {
+  const { part, classes, effects, machine, model } = of
+  const reduced = model.reduced?.(part)
+  if (reduced !== undefined && reduced.certain === undefined)
+    return createSearch(createProblem(reduced.part, reduced.model), rules)
+  const laid = planSearch(part, classes, effects)
+  const isRegister = model.registers !== undefined
+  return new Search(
+    laid,
+    machine,
+    rules,
+    isRegister ? () => new RegisterValues(laid, classes, model) : undefined,
+  )
+}
+
+/** The linearization that a search found, as numbers of operations. */
+export const getFoundOrder = <S, O>({ part, model }: Problem<S, O>, search: Search): number[] => {
+  const order = search.order()
+  const reduced = model.reduced?.(part)
+  return reduced === undefined || reduced.certain !== undefined ? order : reduced.legalOrder(order)
+}
+
+/** Searches until the outcome is known, or for about `most` configurations. @throws OutOfLimits */
+export const runSearch = (
+  search: Search,
+  limits: Limits,
+  most = Number.POSITIVE_INFINITY,
+): Outcome => {
+  while (search.run(0) === 'undecided' && search.configurations < most) {
+    checkLimits(limits, search.bytes)
+    search.run(1024)
+  }
+  return search.run(0)
+}

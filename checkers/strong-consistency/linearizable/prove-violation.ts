@@ -1,0 +1,175 @@
+/**
+ * Turns operations that contradict each other into an anomaly: adds the operations that they depend on,
+ * minimizes the set, and describes it.
+ */
+import type { Anomaly, Limits } from '../../core/checker.ts'
+import { type History, type Key, NONE } from '../../core/history/history.ts'
+import type { Model, Primitive } from '../../core/model.ts'
+import { NEVER, readPart } from '../../shared/part.ts'
+import { keyName, type Registers } from '../../shared/registers/registers.ts'
+import { explainViolation } from './explain-violation.ts'
+import type { StaleRead } from './find-stale-reads.ts'
+import { minimizeViolation } from './minimize-violation.ts'
+import { createProblem, createSearch, type Problem, restrictProblem } from './problem.ts'
+import type { Contradiction, VersionChains } from './version-chains.ts'
+
+/** The most operations of a proof, and of one that is not minimized. */
+const MOST_OPS = 64
+const MOST_UNMINIMIZED = 8
+const PATIENCE = 100_000
+/** How many operations before and after an operation are searched for a write. */
+const REACH = 10_000
+
+export const describeViolation = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  key: Key | undefined,
+  positions: readonly number[],
+  elsewhere?: ReadonlySet<Primitive>,
+): Anomaly => {
+  const part = readPart(history, model, key, positions)
+  const { type, summary } = explainViolation(history, part, model, elsewhere)
+  return { type, summary, ops: positions.map((at) => history.columns.index[at]!) }
+}
+
+/** Proves a contradiction that blocks.ts or version-chains.ts found. */
+export const proveContradiction = <S, O>(
+  chains: VersionChains,
+  { key, ops }: Contradiction,
+  model: Model<S, O>,
+  limits: Limits,
+): Anomaly => {
+  const { registers, producer, happened } = chains
+  const { history, observed, end, versions } = registers
+  /** The writer of what an operation saw, and an operation that shows an indeterminate one to have happened. */
+  const causesOf = (op: number): readonly number[] => [
+    observed[op] === NONE ? NONE : producer[observed[op]!]!,
+    end[op] === NEVER ? (happened.get(op) ?? NONE) : NONE,
+  ]
+  const all = addCauses(ops, MOST_OPS, causesOf)
+  const positions = getPositions(registers, all)
+  const name = keyName(registers, key)
+  const incomplete = [...all].filter((op) =>
+    causesOf(op).some((cause) => cause !== NONE && !all.has(cause)),
+  )
+  const elsewhere = new Set(incomplete.map((op) => versions.value(observed[op]!)))
+  if (elsewhere.size > 0) return describeViolation(history, model, name, positions, elsewhere)
+  const whole = createProblem(readPart(history, model, name, positions), model)
+  const search = createSearch(whole)
+  if (search.run(PATIENCE) !== 'violation')
+    return describeViolation(history, model, name, positions)
+  const kept = minimizeViolation(whole, search, limits).map((number) => positions[number]!)
+  return describeViolation(history, model, name, kept)
+}
+
+/**
+ * Proves a stale read by the read, the last write of its value, the operation that shows another value in between, and
+ * a write of each value that these saw. If that is no proof, the history of the key up to the read is minimized.
+ * @param whole creates the problem of the whole key
+ */
+export const proveStaleRead = <S, O>(
+  registers: Registers,
+  staleRead: StaleRead,
+  whole: () => Problem<S, O>,
+  model: Model<S, O>,
+  limits: Limits,
+): Anomaly => {
+  const { history, key, start, end, observed, versions } = registers
+  const { observer, install } = staleRead
+  const core = [observer, findWriteBetween(registers, staleRead), install]
+  const name = keyName(registers, key[observer]!)
+  const all = addCauses(core, MOST_UNMINIMIZED, (op, known) =>
+    op === observer ? [] : [findMissingWrite(registers, op, known)],
+  )
+  const positions = getPositions(registers, all)
+  const small = createProblem(readPart(history, model, name, positions), model)
+  if (!isMinimal(small, start[observer]!)) {
+    const full = whole()
+    const { part } = full
+    const deepest = part.returns.findIndex((number) => part.end[number] === end[observer])
+    const kept = minimizeViolation(full, { deepest, configurations: part.ops.length }, limits)
+    if (kept.length <= MOST_OPS) {
+      const invocations = kept.map((number) => part.start[number]!)
+      return describeViolation(history, model, name, invocations)
+    }
+  }
+  // All writes of the value that the read returned have been considered, but not all writes of other values.
+  const elsewhere = new Set([...all].map((op) => observed[op]!))
+  elsewhere.delete(observed[observer]!)
+  elsewhere.delete(NONE)
+  const values = new Set([...elsewhere].map((version) => versions.value(version)))
+  return describeViolation(history, model, name, positions, values)
+}
+
+/** The operations with their causes, and the causes of these, up to a number of operations. NONE is no cause. */
+const addCauses = (
+  ops: readonly number[],
+  most: number,
+  causesOf: (op: number, all: ReadonlySet<number>) => readonly number[],
+): ReadonlySet<number> => {
+  const all = new Set(ops.filter((op) => op !== NONE))
+  // The loop also visits the operations that it adds.
+  for (const op of all)
+    for (const cause of causesOf(op, all)) if (cause !== NONE && all.size < most) all.add(cause)
+  return all
+}
+
+const getPositions = ({ start }: Registers, ops: ReadonlySet<number>): number[] =>
+  [...ops].map((op) => start[op]!).sort((a, b) => a - b)
+
+/** Whether the operations violate the model, and do not without the read. */
+const isMinimal = <S, O>(small: Problem<S, O>, read: number): boolean => {
+  const rest = [...small.part.ops.keys()].filter((number) => small.part.start[number] !== read)
+  return (
+    createSearch(small).run(PATIENCE) === 'violation' &&
+    (rest.length === 0 ||
+      createSearch(restrictProblem(small, rest)).run(PATIENCE) === 'linearizable')
+  )
+}
+
+/**
+ * A write that shows the value to be overwritten, as it depends on nothing else; or the operation found if no
+ * write is near.
+ */
+const findWriteBetween = (
+  registers: Registers,
+  { observer, between, install }: StaleRead,
+): number => {
+  const { key, start, end, observed, installed } = registers
+  if (between === NONE || observed[between] === NONE) return between
+  const after = install === NONE ? -1 : end[install]!
+  const least = Math.max(0, observer - REACH)
+  for (let op = observer - 1; op >= least && start[op]! > after; op--)
+    if (key[op] === key[observer] && end[op]! < start[observer]!)
+      if (observed[op] === NONE && installed[op] !== NONE && installed[op] !== observed[observer])
+        return op
+  return between
+}
+
+/** A write of the value that an operation saw, unless one is known or none is near. */
+const findMissingWrite = (registers: Registers, op: number, known: ReadonlySet<number>): number => {
+  const { start, end, observed, installed, versions } = registers
+  const version = observed[op]!
+  if (version === NONE || version < versions.keys) return NONE
+  const isKnown = [...known].some(
+    (other) => other !== op && installed[other] === version && start[other]! < end[op]!,
+  )
+  return isKnown ? NONE : findInstallBefore(registers, op, version)
+}
+
+/** The nearest write of a version that was invoked before an operation completed, or else a compare-and-set. */
+const findInstallBefore = (
+  { size, start, end, observed, installed }: Registers,
+  op: number,
+  version: number,
+): number => {
+  let at = op + 1
+  while (at < size && at < op + REACH && end[op] !== NEVER && start[at]! < end[op]!) at++
+  let found = NONE
+  for (const least = Math.max(0, op - REACH); --at >= least; ) {
+    if (installed[at] !== version || at === op) continue
+    if (observed[at] === NONE) return at
+    if (found === NONE && observed[at] !== version) found = at
+  }
+  return found
+}

@@ -1,0 +1,74 @@
+/** Creates parts for the search from the columns of registers: the model reads only one operation of each class. */
+import { NONE } from '../../core/history/history.ts'
+import { numberFor } from '../../core/maps.ts'
+import type { Model, Part } from '../../core/model.ts'
+import { NEVER, type OperationClasses, readOperation } from '../../shared/part.ts'
+import { keyName, type Registers } from '../../shared/registers/registers.ts'
+import { bucketSort } from '../../shared/sorting.ts'
+import type { Classified } from './problem.ts'
+
+/** The operations of one key by number, and the completed ones among them in the order of their completions. */
+export interface KeyOperations {
+  readonly key: number
+  readonly ops: Int32Array
+  readonly returns: Int32Array
+}
+
+/** O(events). */
+export const groupByKey = (registers: Registers, wanted: ReadonlySet<number>): KeyOperations[] => {
+  const { history, key, end, versions } = registers
+  const { offset, items } = bucketSort(key, versions.keys)
+  // By position of a completion: its key, and the number of the operation among those of the key.
+  const keyAt = new Int32Array(history.length).fill(NONE)
+  const numberAt = new Int32Array(history.length)
+  items.forEach((op, at) => {
+    if (end[op] === NEVER) return
+    keyAt[end[op]!] = key[op]!
+    numberAt[end[op]!] = at - offset[key[op]!]!
+  })
+  const ends = bucketSort(keyAt, versions.keys)
+  return [...wanted].map((one) => ({
+    key: one,
+    ops: items.subarray(offset[one]!, offset[one + 1]!),
+    returns: ends.items
+      .subarray(ends.offset[one]!, ends.offset[one + 1]!)
+      .map((position) => numberAt[position]!),
+  }))
+}
+
+export const classifyKey = <S, O>(
+  registers: Registers,
+  model: Model<S, O>,
+  { key, ops, returns }: KeyOperations,
+): Classified<O> => {
+  const { start, end } = registers
+  const all = classifyVersions(registers, model, ops)
+  const part: Part<O> = {
+    key: keyName(registers, key),
+    ops: Array.from(all.of, (cls) => all.ops[cls]!),
+    start: ops.map((op) => start[op]!),
+    end: ops.map((op) => end[op]!),
+    returns,
+  }
+  return { part, classes: all }
+}
+
+const classifyVersions = <S, O>(
+  { history, start, observed, installed, differs, versions }: Registers,
+  model: Model<S, O>,
+  numbers: Int32Array,
+): OperationClasses<O> => {
+  const of = new Int32Array(numbers.length)
+  const ops: O[] = []
+  const ids = new Map<number, number>()
+  const width = versions.size + 1
+  numbers.forEach((op, number) => {
+    const other = differs.get(op)
+    const id = other === undefined ? (observed[op]! + 1) * width + installed[op]! + 1 : -1 - other
+    const cls = numberFor(ids, id)
+    if (cls === ops.length) ops.push(readOperation(history, model, start[op]!)!)
+    of[number] = cls
+  })
+  const pure = Uint8Array.from(ops, (op) => (model.pure(op) ? 1 : 0))
+  return { of, ops, pure, forgetful: undefined }
+}

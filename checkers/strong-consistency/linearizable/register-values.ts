@@ -1,0 +1,89 @@
+/**
+ * Which operations see and install which value, for two rules of the search of registers. They are built only
+ * when a search has become long, because they cost more than most searches.
+ *
+ * R7 A blind write whose value no remaining operation sees takes effect together with another write, just
+ *    before it. This does not hold with failed compare-and-sets that only show that a value was absent.
+ * R8 A value is not overwritten while a remaining operation must still see it and none can install it again.
+ */
+import { numberFor } from '../../core/maps.ts'
+import type { Model, Primitive } from '../../core/model.ts'
+import type { OperationClasses } from '../../shared/part.ts'
+import { type Buckets, binarySearch, bucketSort } from '../../shared/sorting.ts'
+import type { Machine } from './machine.ts'
+import type { SearchPlan } from './search-plan.ts'
+
+const NO_VALUE = -1
+
+export class RegisterValues {
+  /** By class: the number of the value that it sees, and of the one that it installs. */
+  readonly seen: Int32Array
+  readonly left: Int32Array
+  /** Completed operations that see, and that install, each value. */
+  readonly observers: RanksByValue
+  readonly producers: RanksByValue
+  /** Indeterminate operations that do, counted from 0. */
+  readonly optionalObservers: RanksByValue
+  readonly optionalProducers: RanksByValue
+  readonly bytes: number
+  /** Whether R7 holds. */
+  readonly absorbs: boolean
+  private readonly ofStates: number[] = []
+  private readonly numbers = new Map<Primitive, number>()
+
+  constructor(
+    plan: SearchPlan,
+    classes: OperationClasses<unknown>,
+    model: Model<unknown, unknown>,
+  ) {
+    const number = (of: { readonly value: Primitive } | undefined): number =>
+      of === undefined ? NO_VALUE : numberFor(this.numbers, of.value)
+    this.seen = Int32Array.from(classes.ops, (op) => number(model.observed?.(op)))
+    this.left = Int32Array.from(classes.ops, (op, cls) =>
+      classes.pure[cls] === 1 ? NO_VALUE : number(model.installed?.(op)),
+    )
+    const count = this.numbers.size
+    const { cls, required } = plan
+    const done = cls.subarray(0, required)
+    const optional = cls.subarray(required)
+    this.observers = new RanksByValue(done, this.seen, count)
+    this.producers = new RanksByValue(done, this.left, count)
+    this.optionalObservers = new RanksByValue(optional, this.seen, count)
+    this.optionalProducers = new RanksByValue(optional, this.left, count)
+    this.bytes = cls.length * 8 + count * 16 + classes.ops.length * 8
+    this.absorbs = done.every((one) => this.seen[one] !== NO_VALUE || classes.pure[one] === 0)
+  }
+
+  /** The number of the value of a state, or NO_VALUE if no operation sees or installs it. */
+  of(machine: Machine<unknown, unknown>, state: number): number {
+    const known = this.ofStates[state]
+    if (known !== undefined) return known
+    const value = this.numbers.get(machine.key(state)) ?? NO_VALUE
+    this.ofStates[state] = value
+    return value
+  }
+}
+
+export class RanksByValue {
+  private readonly ranks: Buckets
+
+  constructor(cls: Int32Array, of: Int32Array, values: number) {
+    const bucketOf = cls.map((one) => of[one]!)
+    this.ranks = bucketSort(bucketOf, values)
+  }
+
+  last(value: number): number {
+    const { offset, items } = this.ranks
+    const end = offset[value + 1]!
+    return end > offset[value]! ? items[end - 1]! : -1
+  }
+
+  /** Whether one of the operations of a value from rank `from` on passes. */
+  some(value: number, from: number, passes: (rank: number) => boolean): boolean {
+    const { offset, items } = this.ranks
+    const end = offset[value + 1]!
+    let at = binarySearch(offset[value]!, end, (one) => items[one]! >= from)
+    for (; at < end; at++) if (passes(items[at]!)) return true
+    return false
+  }
+}

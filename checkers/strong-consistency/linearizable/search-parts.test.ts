@@ -1,0 +1,129 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { unlimited } from '../../core/checker.ts'
+import { type EventInput, History } from '../../core/history/history.ts'
+import type { Model } from '../../core/model.ts'
+import casRegister from '../../models/cas-register.ts'
+import kv from '../../models/kv.ts'
+import { only, randomHistories, type Subject } from '../../testing/histories.ts'
+import { runsOf } from '../../testing/runs.ts'
+import { casSubject, kvSubject } from '../../testing/subjects.ts'
+import { linearizable } from './index.ts'
+
+const seed = 20261121
+const runs = runsOf(2000)
+
+/**
+ * Concurrent compare-and-sets that may have happened, and writes, of few values; then reads. From 5 to 7
+ * there is one compare-and-set, and another one from 9, which leads back to 8 only: so without a write of 8
+ * the reads are wrong, and each takes one round or several to tell.
+ */
+const hardKey = fc
+  .record({
+    cas: fc.array(fc.tuple(fc.nat(5), fc.nat(5)), { minLength: 14, maxLength: 26 }),
+    writes: fc.array(fc.nat(5), { minLength: 8, maxLength: 16 }),
+    reads: fc.constantFrom([7, 5, 7], [7, 5], [7, 4]),
+    way: fc.boolean(),
+  })
+  .map(({ cas, writes, reads, way }): EventInput[] => {
+    const odd = [
+      [5, 7],
+      [7, 5],
+      [9, 7],
+      [8, 9],
+      [9, 8],
+    ]
+    const calls = [
+      ...[...cas, ...odd].map((value) => ({ f: 'cas', value, type: 'info' as const })),
+      ...[...writes, ...(way ? [8] : [])].map((value) => ({
+        ...{ f: 'write', value, type: 'ok' as const },
+      })),
+    ]
+    const reader = calls.length
+    return [
+      ...calls.map(({ f, value }, process) => ({ process, type: 'invoke' as const, f, value })),
+      ...calls.map(({ f, value, type }, process) => ({ process, type, f, value })),
+      ...reads.flatMap((value): EventInput[] => [
+        { process: reader, type: 'invoke', f: 'read', value: null },
+        { process: reader, type: 'ok', f: 'read', value },
+      ]),
+    ]
+  })
+
+/** Histories beside each other, event by event in turn, each on keys and processes of its own. */
+const together = (all: readonly (readonly EventInput[])[]): History => {
+  const events: EventInput[] = []
+  const longest = Math.max(...all.map(({ length }) => length))
+  for (let at = 0; at < longest; at++)
+    for (const [number, own] of all.entries()) {
+      const event = own[at]
+      if (event === undefined) continue
+      const { index: _, time: __, ...rest } = event as EventInput & { index?: number }
+      const process = (event.process as number) + number * 1000
+      events.push({ ...rest, key: `${number}${event.key ?? ''}`, process })
+    }
+  return History.from(events)
+}
+
+const easyKeys = (subject: Subject<unknown>): fc.Arbitrary<EventInput[]> =>
+  randomHistories(subject, 10).map((history) => [...history])
+
+const manyKeys = (key: fc.Arbitrary<EventInput[]>): fc.Arbitrary<History> =>
+  fc.array(key, { minLength: 2, maxLength: 7 }).map(together)
+
+const histories: Record<string, { model: Model; of: fc.Arbitrary<History>; runs: number }> = {
+  'easy registers': {
+    model: casRegister as Model,
+    of: manyKeys(easyKeys(casSubject as Subject<unknown>)),
+    runs,
+  },
+  'registers that may be hard': {
+    model: casRegister as Model,
+    of: manyKeys(fc.oneof(hardKey, easyKeys(casSubject as Subject<unknown>))),
+    runs: Math.ceil(runs / 60),
+  },
+  'strings by key': {
+    model: kv as Model,
+    of: manyKeys(easyKeys(kvSubject as Subject<unknown>)),
+    runs,
+  },
+}
+
+describe('keys that are searched in turns', () => {
+  for (const [name, { model, of, runs }] of Object.entries(histories))
+    test(`get the verdict that each gets alone: ${name}`, () => {
+      const check = linearizable(model)
+      const seen = { true: 0, false: 0 }
+      fc.assert(
+        fc.property(of, (history) => {
+          const verdict = check(history, unlimited)
+          const alone = history.keys.map((key) => {
+            const events = [...history].filter((event) => event.key === key)
+            return check(History.from(events), unlimited).valid
+          })
+          expect(verdict.valid).toBe(!alone.includes(false))
+          seen[`${verdict.valid as boolean}`]++
+          if (verdict.valid !== false) return
+          for (const { ops } of verdict.anomalies)
+            expect(check(only(history, ops), unlimited).valid).toBe(false)
+        }),
+        { numRuns: runs, seed },
+      )
+      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 50)
+    })
+
+  test('are counted when the limits end the search', () => {
+    const history = together(fc.sample(hardKey, { numRuns: 30, seed }))
+    const reasons = [25, 30, 35, 40].map((most) => {
+      let polls = 0
+      const limits = { exceeded: () => (++polls > most ? 'out of memory' : undefined) }
+      const verdict = linearizable(casRegister)(history, limits)
+      return verdict.valid === 'unknown' ? verdict.reason : ''
+    })
+    expect(reasons).toContainEqual(
+      expect.stringMatching(
+        /^out of memory: \d+ of 30 keys undecided; hardest: key \w+, \d+ of \d+ completions put in order$/,
+      ),
+    )
+  })
+})

@@ -1,0 +1,203 @@
+/**
+ * The tables that the search needs of a part. Completed operations are numbered by the order of their returns
+ * (`rank`). A configuration needs the number of returns passed and one bit, its slot, for each operation open
+ * there, so its size depends on the concurrency and not on the length of the history. Operations of unknown
+ * outcome follow the completed ones, if they explain anything.
+ */
+import type { Part } from '../../core/model.ts'
+import { NEVER, type OperationClasses } from '../../shared/part.ts'
+import type { Effects } from './effects.ts'
+
+export interface SearchPlan {
+  /** How many operations must take effect: ranks 0 … required-1. */
+  readonly required: number
+  /** How many may take effect: numbers required … required+optional-1. */
+  readonly optional: number
+  /** Number in the part of each operation. */
+  readonly op: Int32Array
+  readonly cls: Int32Array
+  readonly pure: Uint8Array
+  readonly slot: Int32Array
+  readonly slots: number
+  /** `open[offset[k] … offset[k+1]-1]`: ranks of the operations open at return k, by return. */
+  readonly offset: Int32Array
+  readonly open: Int32Array
+  /** For each rank: the first return at which it is open. */
+  readonly since: Int32Array
+  /** For each entry of `open`: the entry before it of the same class open at the same return, or -1. */
+  readonly twin: Int32Array
+  /** How many optional operations were invoked before return k. */
+  readonly available: Int32Array
+  /** For each optional operation, counted from 0: the one of the same class before it, or -1. */
+  readonly optionalTwin: Int32Array
+  readonly ahead: LookAhead | undefined
+  readonly bytes: number
+}
+
+/** O(operations × concurrency). */
+export const planSearch = <S, O>(
+  part: Part<O>,
+  classes: OperationClasses<O>,
+  effects: Effects<S, O>,
+): SearchPlan => {
+  const required = part.returns.length
+  const wanted = findUsefulOptional(part, classes, effects)
+  const op = new Int32Array(required + wanted.length)
+  op.set(part.returns)
+  op.set(wanted, required)
+  const cls = op.map((number) => classes.of[number]!)
+  const { slot, slots, offset, open, since } = assignSlots(part)
+  const available = new Int32Array(required)
+  for (let k = 0, seen = 0; k < required; k++) {
+    const end = part.end[op[k]!]!
+    while (seen < wanted.length && part.start[wanted[seen]!]! < end) seen++
+    available[k] = seen
+  }
+  const twin = findTwins(offset, open, cls, classes.ops.length)
+  const last = new Int32Array(classes.ops.length).fill(-1)
+  const optionalTwin = Int32Array.from(wanted, (number, i) => {
+    const before = last[classes.of[number]!]!
+    last[classes.of[number]!] = i
+    return before
+  })
+  const bytes = (op.length * 3 + required * 4 + open.length * 2) * 4
+  const { pure } = classes
+  const optional = wanted.length
+  return {
+    ...{ required, optional, op, cls, pure, slot, slots },
+    ...{ offset, open, since, twin, available, optionalTwin, bytes },
+    ahead: planLookAhead(part, classes),
+  }
+}
+
+/**
+ * The indeterminate operations that explain a completed one, directly or through others, in the order of their
+ * invocations.
+ */
+const findUsefulOptional = <S, O>(
+  part: Part<O>,
+  classes: OperationClasses<O>,
+  effects: Effects<S, O>,
+): number[] => {
+  if (part.returns.length === part.end.length) return []
+  const indeterminate: number[] = []
+  part.end.forEach((end, number) => {
+    if (end === NEVER) indeterminate.push(number)
+  })
+  const completed = new Set<number>()
+  for (const number of part.returns) completed.add(classes.of[number]!)
+  const causes = new Set(indeterminate.map((number) => classes.of[number]!))
+  const kept = new Set<number>()
+  const causesOf = new Map<number, number[]>()
+  for (const cause of causes)
+    for (const effect of effects.of(cause)) {
+      if (completed.has(effect)) kept.add(cause)
+      else if (causes.has(effect)) causesOf.set(effect, [...(causesOf.get(effect) ?? []), cause])
+    }
+  // A set visits what is added while it is gone through.
+  for (const effect of kept) for (const cause of causesOf.get(effect) ?? []) kept.add(cause)
+  return indeterminate.filter((number) => kept.has(classes.of[number]!))
+}
+
+/** The length of `SearchPlan.open`: the sum of the concurrency over all returns. */
+export const countOpenEntries = <O>(part: Part<O>): number => {
+  const { start, end, returns } = part
+  let entries = 0
+  for (let k = 0, next = 0, invoked = 0; k < returns.length; k++) {
+    const at = end[returns[k]!]!
+    for (; next < start.length && start[next]! < at; next++) if (end[next] !== NEVER) invoked++
+    entries += invoked - k
+  }
+  return entries
+}
+
+const assignSlots = <O>(
+  part: Part<O>,
+): Pick<SearchPlan, 'slot' | 'slots' | 'offset' | 'open' | 'since'> => {
+  const required = part.returns.length
+  const rank = new Int32Array(part.ops.length).fill(-1)
+  part.returns.forEach((number, k) => {
+    rank[number] = k
+  })
+  const slot = new Int32Array(required)
+  const since = new Int32Array(required)
+  const offset = new Int32Array(required + 1)
+  const free: number[] = []
+  const now: number[] = []
+  const open = new Int32Array(countOpenEntries(part))
+  let slots = 0
+  let invoked = 0
+  for (let k = 0; k < required; k++) {
+    const end = part.end[part.returns[k]!]!
+    for (; invoked < part.ops.length && part.start[invoked]! < end; invoked++) {
+      const opened = rank[invoked]!
+      if (opened < 0) continue
+      slot[opened] = free.pop() ?? slots++
+      since[opened] = k
+      let at = now.length
+      for (now.push(opened); at > 0 && now[at - 1]! > opened; at--) now[at] = now[at - 1]!
+      now[at] = opened
+    }
+    const from = offset[k]!
+    for (let i = 0; i < now.length; i++) open[from + i] = now[i]!
+    offset[k + 1] = from + now.length
+    free.push(slot[k]!)
+    now.shift()
+  }
+  return { slot, slots, offset, open, since }
+}
+
+const findTwins = (
+  offset: Int32Array,
+  open: Int32Array,
+  cls: Int32Array,
+  classCount: number,
+): Int32Array => {
+  const twin = new Int32Array(open.length)
+  const last = new Int32Array(classCount).fill(-1)
+  for (let k = 0; k + 1 < offset.length; k++)
+    for (let i = offset[k]!; i < offset[k + 1]!; i++) {
+      const c = cls[open[i]!]!
+      twin[i] = last[c]! >= offset[k]! ? last[c]! : -1
+      last[c] = i
+    }
+  return twin
+}
+
+/**
+ * For rule R6 of the search, on states that only grow, such as lists and appended strings: until the next operation that forgets
+ * the state (a put), the state must be a prefix of what the next read returned. That holds once all forgetting operations that
+ * were invoked before the read completed have taken effect, so these are counted.
+ */
+export interface LookAhead {
+  /** For each rank, the first rank from there on that is a pure operation; or the number of ranks. */
+  readonly read: Int32Array
+  /** For each rank, how many operations that forget the state began before it ended. */
+  readonly forgetting: Int32Array
+  /** For each rank, how many of lower rank forget the state. */
+  readonly forgotten: Int32Array
+  readonly forgetful: Uint8Array
+}
+
+export const planLookAhead = <O>(
+  part: Part<O>,
+  classes: OperationClasses<O>,
+): LookAhead | undefined => {
+  const { forgetful } = classes
+  if (forgetful === undefined) return undefined
+  const required = part.returns.length
+  const read = new Int32Array(required + 1).fill(required)
+  const forgotten = new Int32Array(required + 1)
+  const forgetting = new Int32Array(required + 1)
+  const forgets = (op: number): boolean => forgetful[classes.of[op]!] === 1
+  for (let rank = 0, begun = 0, invoked = 0; rank < required; rank++) {
+    const op = part.returns[rank]!
+    for (; invoked < part.ops.length && part.start[invoked]! < part.end[op]!; invoked++)
+      if (forgets(invoked)) begun++
+    forgetting[rank] = begun
+    forgotten[rank + 1] = forgotten[rank]! + (forgets(op) ? 1 : 0)
+  }
+  for (let rank = required - 1; rank >= 0; rank--)
+    read[rank] = classes.pure[classes.of[part.returns[rank]!]!] === 1 ? rank : read[rank + 1]!
+  return { read, forgetting, forgotten, forgetful }
+}

@@ -1,0 +1,356 @@
+/**
+ * Searches a part for a linearization: the algorithm of Wing and Gong (1993) with the memory of visited
+ * configurations by Lowe ("Testing for linearizability", 2017), as in Porcupine. A configuration is (k, state,
+ * mask, used): the first k returns have taken effect, and of the operations open at return k those in the mask;
+ * their state; and the indeterminate operations that took effect. The stack is an array, so deep searches
+ * cannot overflow.
+ *
+ * These rules skip configurations; each keeps at least one linearization if there is one:
+ * R1 A pure operation that is open and possible takes effect at once.
+ * R2 Of the open operations of one class only the one that returns first is tried: equal operations can be
+ *    swapped.
+ * R3 Indeterminate operations are tried last, after completed ones of their class, in the order of their
+ *    invocations.
+ * R4 A configuration that used fewer indeterminate operations is at least as good (memo.ts).
+ * R5 The operation after an indeterminate one must need it: otherwise the order without it is tried anyway.
+ * R6 looks ahead in states that grow (search-plan.ts).
+ * R7 and R8 are for registers, in long searches (register-values.ts).
+ */
+import { doubled } from '../../core/history/typed-arrays.ts'
+import { ASTRAY, IMPOSSIBLE, type Machine } from './machine.ts'
+import { Memo } from './memo.ts'
+import type { RanksByValue, RegisterValues } from './register-values.ts'
+import type { SearchPlan } from './search-plan.ts'
+
+export type Outcome = 'linearizable' | 'violation' | 'undecided'
+
+/** The rules that are on. Benchmarks and tests switch some off. */
+export interface Rules {
+  readonly pureFirst: boolean
+  readonly twins: boolean
+  readonly needed: boolean
+  readonly lookAhead: boolean
+  /** After how many configurations R7 and R8 begin. */
+  readonly valuesAfter: number
+}
+export const allRules: Rules = {
+  ...{ pureFirst: true, twins: true, needed: true, lookAhead: true, valuesAfter: 2000 },
+}
+
+/** A frame of the stack: [cursor, before, k, state, mask…, used…]. */
+const CURSOR = 0
+/** The state before the indeterminate operation that just took effect, while R5 needs it; else -1. */
+const BEFORE = 1
+const K = 2
+const STATE = 3
+const MASK = 4
+
+export class Search {
+  configurations = 0
+  /** The first return that no order passed so far. */
+  deepest = 0
+  private readonly used: number
+  private readonly stride: number
+  private readonly memo: Memo
+  private stack: Int32Array
+  private depth = -1
+  private outcome: Outcome = 'undecided'
+  private values: RegisterValues | undefined
+  private examined = 0
+
+  /** @param lookUp creates the tables for R7 and R8; only for registers */
+  constructor(
+    private readonly plan: SearchPlan,
+    private readonly machine: Machine<unknown, unknown>,
+    private readonly rules = allRules,
+    private readonly lookUp?: () => RegisterValues,
+  ) {
+    const maskWords = (plan.slots + 31) >>> 5
+    const usedWords = (plan.optional + 31) >>> 5
+    this.used = MASK + maskWords
+    this.stride = this.used + usedWords
+    this.memo = new Memo(maskWords, usedWords)
+    this.stack = new Int32Array(this.stride * 64)
+    this.stack[STATE] = machine.initial
+    this.arrive(0, -1)
+  }
+
+  get bytes(): number {
+    const values = this.values?.bytes ?? 0
+    return this.memo.bytes + this.stack.byteLength + this.plan.bytes + this.machine.bytes + values
+  }
+
+  /**
+   * After `linearizable`: the numbers of the operations that took effect, in a legal order. One step may do
+   * several operations: blind writes come before the chosen operation, pure ones after it.
+   */
+  order(): number[] {
+    const { plan, stride, stack } = this
+    const order: number[] = []
+    for (let frame = 0; frame <= this.depth; frame++) {
+      const base = frame * stride
+      const cursor = stack[base - stride + CURSOR]! - 1
+      const chosen = frame === 0 ? -1 : this.candidate(stack[base - stride + K]!, cursor)
+      const others = this.doneSince(base).filter((rank) => rank !== chosen)
+      const isPure = (rank: number): boolean => plan.pure[plan.cls[rank]!] === 1
+      for (const rank of others) if (!isPure(rank)) order.push(plan.op[rank]!)
+      if (chosen >= 0) order.push(plan.op[chosen]!)
+      for (const rank of others) if (isPure(rank)) order.push(plan.op[rank]!)
+    }
+    return order
+  }
+
+  private candidate(k: number, cursor: number): number {
+    const { offset, open, required } = this.plan
+    const completed = offset[k + 1]! - offset[k]!
+    return cursor < completed ? open[offset[k]! + cursor]! : required + cursor - completed
+  }
+
+  /** The ranks done in the frame at `base` and not in the frame before it. */
+  private doneSince(base: number): number[] {
+    const { offset, open, required } = this.plan
+    const { stack, stride } = this
+    const k = stack[base + K]!
+    const from = base === 0 ? 0 : stack[base - stride + K]!
+    const ranks: number[] = []
+    for (let rank = from; rank < k; rank++) ranks.push(rank)
+    for (let entry = offset[k]!; k < required && entry < offset[k + 1]!; entry++)
+      if (this.done(base, open[entry]!)) ranks.push(open[entry]!)
+    const before = base - stride
+    return base === 0
+      ? ranks
+      : ranks.filter((rank) => !(this.isOpen(from, rank) && this.done(before, rank)))
+  }
+
+  /** Continues for about this many configurations, fewer if each has very many candidates. */
+  run(configurations: number): Outcome {
+    const until = this.configurations + configurations
+    const patience = this.examined + configurations * 256
+    while (
+      this.outcome === 'undecided' &&
+      this.configurations < until &&
+      this.examined < patience
+    ) {
+      if (this.values === undefined && this.configurations >= this.rules.valuesAfter)
+        this.values = this.lookUp?.()
+      if (this.depth < 0) this.outcome = 'violation'
+      else if (!this.descend()) this.depth--
+    }
+    return this.outcome
+  }
+
+  /** Visits the next configuration below the top of the stack that is not known to be dead. */
+  private descend(): boolean {
+    const { plan, machine, stride } = this
+    const base = this.depth * stride
+    if (base + 2 * stride > this.stack.length) this.stack = doubled(this.stack, Int32Array)
+    const { stack } = this
+    const k = stack[base + K]!
+    const state = stack[base + STATE]!
+    const before = stack[base + BEFORE]!
+    const aim = this.aim(base)
+    const from = plan.offset[k]!
+    const completed = plan.offset[k + 1]! - from
+    const all = completed + plan.available[k]!
+    for (let cursor = stack[base + CURSOR]!; cursor < all; cursor++) {
+      this.examined++
+      const optional = cursor - completed
+      const op = optional < 0 ? plan.open[from + cursor]! : plan.required + optional
+      if (optional < 0 && this.done(base, op)) continue
+      const cls = plan.cls[op]!
+      const next =
+        aim < 0 ? machine.step(state, cls) : machine.stepToward(state, cls, plan.cls[aim]!)
+      if (next === ASTRAY && aim > this.deepest) this.deepest = aim
+      if (next === IMPOSSIBLE || next === ASTRAY) continue
+      if (optional < 0) {
+        if (!this.isItsTurn(base, from + cursor)) continue
+      } else if (next === state || !this.mayUse(base, optional, k)) continue
+      if (before >= 0 && machine.step(before, cls) === next) continue
+      stack[base + CURSOR] = cursor + 1
+      if (this.visit(base, optional, op, next, state)) return true
+    }
+    stack[base + CURSOR] = all
+    return false
+  }
+
+  /** Whether R2 allows the operation at an entry of `open`. */
+  private isItsTurn(base: number, entry: number): boolean {
+    const { open, twin } = this.plan
+    if (!this.rules.twins) return true
+    for (let other = twin[entry]!; other >= 0; other = twin[other]!)
+      if (!this.done(base, open[other]!)) return false
+    return true
+  }
+
+  /** Whether an indeterminate operation is unused and R2 and R3 allow it. */
+  private mayUse(base: number, optional: number, k: number): boolean {
+    const { plan } = this
+    if (this.isUsed(base, optional)) return false
+    if (!this.rules.twins) return true
+    const before = plan.optionalTwin[optional]!
+    if (before >= 0 && !this.isUsed(base, before)) return false
+    const cls = plan.cls[plan.required + optional]
+    this.examined += plan.offset[k + 1]! - plan.offset[k]!
+    for (let entry = plan.offset[k]!; entry < plan.offset[k + 1]!; entry++) {
+      const op = plan.open[entry]!
+      if (plan.cls[op] === cls && !this.done(base, op)) return false
+    }
+    return true
+  }
+
+  private done(base: number, op: number): boolean {
+    const slot = this.plan.slot[op]!
+    return ((this.stack[base + MASK + (slot >>> 5)]! >>> (slot & 31)) & 1) === 1
+  }
+
+  private isUsed(base: number, optional: number): boolean {
+    return ((this.stack[base + this.used + (optional >>> 5)]! >>> (optional & 31)) & 1) === 1
+  }
+
+  /** Applies an operation to the configuration at `base` and pushes the result. */
+  private visit(base: number, optional: number, op: number, next: number, state: number): boolean {
+    const { stack, stride } = this
+    if (next !== state && this.strands(base, op, state)) return false
+    const to = base + stride
+    for (let i = K; i < stride; i++) stack[to + i] = stack[base + i]!
+    stack[to + STATE] = next
+    if (optional < 0) this.complete(to, op)
+    else stack[to + this.used + (optional >>> 5)]! |= 1 << (optional & 31)
+    return this.arrive(to, optional < 0 || !this.rules.needed ? -1 : state)
+  }
+
+  /** Marks a completed operation as done, and by R7 the blind writes that it overwrites. */
+  private complete(base: number, op: number): void {
+    this.mark(base, op)
+    const { values, plan } = this
+    if (values === undefined || !values.absorbs || !this.isBlind(op)) return
+    const k = this.stack[base + K]!
+    for (let entry = plan.offset[k]!; entry < plan.offset[k + 1]!; entry++) {
+      const other = plan.open[entry]!
+      if (!this.isBlind(other) || this.done(base, other)) continue
+      const value = values.left[plan.cls[other]!]!
+      if (!this.isAwaited(base, value, op) && !values.optionalObservers.some(value, 0, always))
+        this.mark(base, other)
+    }
+  }
+
+  private isBlind(op: number): boolean {
+    const cls = this.plan.cls[op]!
+    return this.values!.left[cls]! >= 0 && this.values!.seen[cls]! < 0
+  }
+
+  /** Whether a remaining completed operation other than `except` sees a value. */
+  private isAwaited(base: number, value: number, except: number): boolean {
+    return this.isLeft(this.values!.observers, base, value, except)
+  }
+
+  private isLeft(ranks: RanksByValue, base: number, value: number, except: number): boolean {
+    const k = this.stack[base + K]!
+    const last = ranks.last(value)
+    if (last < k) return false
+    if (this.plan.since[last]! > k) return true
+    return ranks.some(
+      value,
+      k,
+      (rank) => rank !== except && !(this.isOpen(k, rank) && this.done(base, rank)),
+    )
+  }
+
+  /** R8: whether an operation overwrites a value that a remaining one must still see. */
+  private strands(base: number, op: number, state: number): boolean {
+    const { values } = this
+    if (values === undefined) return false
+    const value = values.of(this.machine, state)
+    return (
+      value >= 0 &&
+      !this.isLeft(values.producers, base, value, op) &&
+      this.isAwaited(base, value, op) &&
+      !values.optionalProducers.some(value, 0, (optional) => !this.isUsed(base, optional))
+    )
+  }
+
+  private mark(base: number, op: number): void {
+    const slot = this.plan.slot[op]!
+    this.stack[base + MASK + (slot >>> 5)]! |= 1 << (slot & 31)
+  }
+
+  /** Completes the configuration at `base` by R1 and by passing returns. @returns false if it is dead */
+  private arrive(base: number, before: number): boolean {
+    this.configurations++
+    const { stack } = this
+    stack[base + CURSOR] = 0
+    stack[base + BEFORE] = this.settle(base) ? -1 : before
+    const k = stack[base + K]!
+    if (k > this.deepest) this.deepest = k
+    if (k === this.plan.required) this.outcome = 'linearizable'
+    if (!this.viable(base)) return false
+    if (!this.memo.add(stack, base + K)) return false
+    this.depth = base / this.stride
+    return true
+  }
+
+  /** R6: whether the state can still lead to what the next read saw. */
+  private viable(base: number): boolean {
+    const aim = this.aim(base)
+    if (aim < 0 || this.machine.leadsTo(this.stack[base + STATE]!, this.plan.cls[aim]!)) return true
+    if (aim > this.deepest) this.deepest = aim
+    return false
+  }
+
+  /** The rank of the next read that the state must lead to; -1 if there is none. */
+  private aim(base: number): number {
+    const { ahead, required } = this.plan
+    if (ahead === undefined || !this.rules.lookAhead) return -1
+    const k = this.stack[base + K]!
+    let read = ahead.read[k]!
+    while (read < required && this.isOpen(k, read) && this.done(base, read))
+      read = ahead.read[read + 1]!
+    if (read === required) return -1
+    const undone = ahead.forgetting[read]! - ahead.forgotten[k]!
+    return undone === 0 || undone === this.forgettingDone(base, k) ? read : -1
+  }
+
+  /** How many operations open at return k forget the state and are done. */
+  private forgettingDone(base: number, k: number): number {
+    const { ahead, offset, open, cls } = this.plan
+    let done = 0
+    for (let entry = offset[k]!; entry < offset[k + 1]!; entry++) {
+      const op = open[entry]!
+      if (ahead!.forgetful[cls[op]!] === 1 && this.done(base, op)) done++
+    }
+    return done
+  }
+
+  private isOpen(k: number, rank: number): boolean {
+    return rank >= k && this.plan.since[rank]! <= k
+  }
+
+  /** Applies possible pure operations and passes returns of done ones. @returns whether it applied a pure one */
+  private settle(base: number): boolean {
+    const { plan, machine, stack } = this
+    const state = stack[base + STATE]!
+    let k = stack[base + K]!
+    let did = false
+    for (let passed = true; passed && k < plan.required; ) {
+      if (this.rules.pureFirst)
+        for (let entry = plan.offset[k]!; entry < plan.offset[k + 1]!; entry++) {
+          const op = plan.open[entry]!
+          const cls = plan.cls[op]!
+          if (plan.pure[cls] === 0 || machine.step(state, cls) !== state) continue
+          if (this.done(base, op)) continue
+          this.mark(base, op)
+          did = true
+        }
+      passed = false
+      for (; k < plan.required && this.done(base, k); k++) {
+        const slot = plan.slot[k]!
+        stack[base + MASK + (slot >>> 5)]! &= ~(1 << (slot & 31))
+        passed = true
+      }
+    }
+    stack[base + K] = k
+    return did
+  }
+}
+
+const always = (): boolean => true

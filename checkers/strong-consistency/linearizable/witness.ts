@@ -1,0 +1,76 @@
+/** Finds a linearization of each key, or of a violating key the longest prefix that can be linearized. */
+import type { Limits } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import { type Model, NotInModel, type RegisterSettings } from '../../core/model.ts'
+import { OutOfLimits } from '../../shared/limits.ts'
+import { splitIntoParts } from '../../shared/part.ts'
+import { keyName, registers as registersOf } from '../../shared/registers/registers.ts'
+import { Blocks, findLegalOrder } from './blocks.ts'
+import { findLongestPrefix, type LongestPrefix, searchToEnd } from './longest-prefix.ts'
+import { createClassifiedProblem, createProblem, type Problem } from './problem.ts'
+import { classifyKey, groupByKey } from './register-parts.ts'
+import { findOrderError, type Order } from './verify-order.ts'
+import { VersionChains } from './version-chains.ts'
+
+export type Witness =
+  | { readonly valid: true; readonly orders: readonly Order[] }
+  | { readonly valid: false; readonly partial: LongestPrefix }
+  | { readonly valid: 'unknown'; readonly reason: string }
+
+/**
+ * The orders are verified by verify-order.ts. O(operations) for registers whose values never repeat, without
+ * failed compare-and-sets that do not tell what they saw; otherwise a search.
+ */
+export const findWitness = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  limits: Limits,
+): Witness => {
+  try {
+    const { orders, left } =
+      model.registers === undefined
+        ? {
+            orders: [],
+            left: splitIntoParts(history, model).map((part) => () => createProblem(part, model)),
+          }
+        : orderRegisters(history, model, model.registers, limits)
+    for (const begin of left) {
+      const one = begin()
+      const { found, order } = searchToEnd(one, limits)
+      if (!found) return { valid: false, partial: findLongestPrefix(history, one, limits) }
+      const ops = order.map((number) => history.columns.index[one.part.start[number]!]!)
+      orders.push({ key: one.part.key, ops })
+    }
+    const wrong = findOrderError(history, model, orders)
+    return wrong === undefined
+      ? { valid: true, orders }
+      : { valid: 'unknown', reason: `the order that was found does not hold: ${wrong}` }
+  } catch (error) {
+    if (!(error instanceof OutOfLimits || error instanceof NotInModel)) throw error
+    return { valid: 'unknown', reason: error.message }
+  }
+}
+
+/** The orders of the keys that blocks decide, and the problems of the others. */
+const orderRegisters = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  settings: RegisterSettings,
+  limits: Limits,
+): { orders: Order[]; left: (() => Problem<S, O>)[] } => {
+  const all = registersOf(history, settings)
+  const chains = new VersionChains(all, limits)
+  const order = findLegalOrder(chains, new Blocks(chains))
+  const left = new Set(all.key)
+  const byKey = new Map<number, number[]>()
+  for (const key of left) if (chains.isOpen(key)) byKey.set(key, [])
+  for (const op of all.differs.keys()) byKey.delete(all.key[op]!)
+  for (const op of order) byKey.get(all.key[op]!)?.push(history.columns.index[all.start[op]!]!)
+  for (const key of byKey.keys()) left.delete(key)
+  return {
+    orders: [...byKey].map(([key, ops]) => ({ key: keyName(all, key), ops })),
+    left: groupByKey(all, left).map(
+      (one) => () => createClassifiedProblem(classifyKey(all, model, one), model),
+    ),
+  }
+}

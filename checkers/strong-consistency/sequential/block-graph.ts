@@ -1,0 +1,199 @@
+/**
+ * A graph of what must come before what. Its nodes are the operations and the close of each block, which follows
+ * all operations of the block. Base edges follow from the history. "Block A before block B" is an edge from the
+ * close of A to the head of B; such edges are added, and removed last in, first out.
+ */
+import { NONE } from '../../core/history/history.ts'
+import { doubled } from '../../core/history/typed-arrays.ts'
+import { bucketSort } from '../../shared/sorting.ts'
+import type { RegisterBlocks } from './blocks.ts'
+
+export class BlockGraph {
+  /** Operations first, then the closes of the blocks. */
+  readonly nodes: number
+  /** Number of edges that were added. */
+  added = 0
+  /** The blocks of each added edge. */
+  before: Int32Array = new Int32Array(1024)
+  after: Int32Array = new Int32Array(1024)
+  /** An added edge follows from the history and edges with smaller stamps. */
+  stamp: Int32Array = new Int32Array(1024)
+  /** Base edges of a node: `to[offset[node] … offset[node + 1] - 1]`. */
+  readonly offset: Int32Array
+  readonly to: Int32Array
+  /** By block: the last edge added out of it. By edge: the one added out of its block before it. */
+  readonly lastOut: Int32Array
+  previousOut: Int32Array = new Int32Array(1024)
+  /** The same for edges into a node or block. */
+  private readonly offsetIn: Int32Array
+  private readonly from: Int32Array
+  private readonly lastIn: Int32Array
+  private previousIn: Int32Array = new Int32Array(1024)
+  private readonly visited: Int32Array
+  private visit = 0
+
+  constructor(readonly blocks: RegisterBlocks) {
+    const operations = blocks.block.length
+    this.nodes = operations + blocks.size
+    const { from, to } = listBaseEdges(blocks)
+    const outgoing = bucketSort(from, this.nodes)
+    const incoming = bucketSort(to, this.nodes)
+    this.offset = outgoing.offset
+    this.to = outgoing.items.map((edge) => to[edge]!)
+    this.offsetIn = incoming.offset
+    this.from = incoming.items.map((edge) => from[edge]!)
+    this.lastIn = new Int32Array(blocks.size).fill(NONE)
+    this.lastOut = new Int32Array(blocks.size).fill(NONE)
+    this.visited = new Int32Array(this.nodes)
+  }
+
+  get bytes(): number {
+    return (
+      (this.offset.length * 2 + this.to.length * 2 + this.lastOut.length * 2) * 4 +
+      (this.visited.length + this.before.length * 5) * 4
+    )
+  }
+
+  close(block: number): number {
+    return this.blocks.block.length + block
+  }
+
+  /** Adds that block `before` precedes block `after`, which has a head. */
+  add(before: number, after: number, stamp: number): void {
+    if (this.added === this.before.length) this.grow()
+    const edge = this.added++
+    this.before[edge] = before
+    this.after[edge] = after
+    this.stamp[edge] = stamp
+    this.previousOut[edge] = this.lastOut[before]!
+    this.lastOut[before] = edge
+    this.previousIn[edge] = this.lastIn[after]!
+    this.lastIn[after] = edge
+  }
+
+  /** Removes all added edges but the first `keep`. */
+  undo(keep: number): void {
+    while (this.added > keep) {
+      const edge = --this.added
+      this.lastOut[this.before[edge]!] = this.previousOut[edge]!
+      this.lastIn[this.after[edge]!] = this.previousIn[edge]!
+    }
+  }
+
+  /** Visits the direct successors of a node, each with the added edge, or NONE for a base edge. */
+  each(node: number, visit: (to: number, edge: number) => void): void {
+    for (let at = this.offset[node]!; at < this.offset[node + 1]!; at++) visit(this.to[at]!, NONE)
+    const block = node - this.blocks.block.length
+    if (block < 0) return
+    for (let edge = this.lastOut[block]!; edge !== NONE; edge = this.previousOut[edge]!)
+      if (this.stamp[edge] !== LEFT_OUT) visit(this.blocks.head[this.after[edge]!]!, edge)
+  }
+
+  /** Visits the direct predecessors of a node. */
+  eachBefore(node: number, visit: (from: number) => void): void {
+    for (let at = this.offsetIn[node]!; at < this.offsetIn[node + 1]!; at++) visit(this.from[at]!)
+    const { block, head } = this.blocks
+    const own = block[node] ?? NONE
+    if (own === NONE || head[own] !== node) return
+    for (let edge = this.lastIn[own]!; edge !== NONE; edge = this.previousIn[edge]!)
+      if (this.stamp[edge] !== LEFT_OUT) visit(this.close(this.before[edge]!))
+  }
+
+  /** Ignores an added edge until it is removed. */
+  leaveOut(edge: number): void {
+    this.stamp[edge] = LEFT_OUT
+  }
+
+  /**
+   * The shortest path of at least one edge from some nodes to a wanted one, over edges with stamps smaller than
+   * `stamp`.
+   */
+  path(
+    from: readonly number[],
+    wanted: (node: number) => boolean,
+    stamp: number,
+  ): readonly number[] | undefined {
+    const visit = ++this.visit
+    const queue: number[] = [...from]
+    const cameFrom = new Map<number, number>()
+    let found: number | undefined
+    for (let at = 0; at < queue.length && found === undefined; at++) {
+      const node = queue[at]!
+      this.each(node, (to, edge) => {
+        if (found !== undefined || this.visited[to] === visit) return
+        if (edge !== NONE && this.stamp[edge]! >= stamp) return
+        this.visited[to] = visit
+        cameFrom.set(to, node)
+        queue.push(to)
+        if (wanted(to)) found = to
+      })
+    }
+    if (found === undefined) return undefined
+    const way = [found]
+    const starts = new Set(from)
+    do way.push(cameFrom.get(way.at(-1)!)!)
+    while (!starts.has(way.at(-1)!))
+    return way.reverse()
+  }
+
+  /** The added edges along a path, the oldest if there are several. */
+  along(nodes: readonly number[]): number[] {
+    const edges: number[] = []
+    for (let at = 0; at + 1 < nodes.length; at++) {
+      let oldest = NONE
+      this.each(nodes[at]!, (to, edge) => {
+        if (to === nodes[at + 1] && edge !== NONE) oldest = edge
+      })
+      if (oldest !== NONE) edges.push(oldest)
+    }
+    return edges
+  }
+
+  private grow(): void {
+    this.before = doubled(this.before, Int32Array)
+    this.after = doubled(this.after, Int32Array)
+    this.stamp = doubled(this.stamp, Int32Array)
+    this.previousOut = doubled(this.previousOut, Int32Array)
+    this.previousIn = doubled(this.previousIn, Int32Array)
+  }
+}
+
+/** The stamp of an ignored edge. */
+const LEFT_OUT = 2 ** 31 - 1
+
+const listBaseEdges = ({
+  registers,
+  counts,
+  installed,
+  producer,
+  block,
+  chains,
+}: RegisterBlocks) => {
+  const { observed, size, versions } = registers
+  const from: number[] = []
+  const to: number[] = []
+  const add = (one: number, other: number): void => {
+    from.push(one)
+    to.push(other)
+  }
+  for (let at = 1; at < chains.op.length; at++)
+    if (chains.place[chains.op[at]!]! > 0) add(chains.op[at - 1]!, chains.op[at]!)
+  // Two compare-and-sets that took the same value are a violation whether or not there is a third.
+  const takers = [0, 1].map(() => new Int32Array(versions.size).fill(NONE))
+  for (let op = 0; op < size; op++) {
+    const version = observed[op]!
+    if (counts[op] === 0 || version === NONE || installed[op] === NONE) continue
+    const free = takers.find((taker) => taker[version] === NONE)
+    if (free !== undefined) free[version] = op
+  }
+  for (let op = 0; op < size; op++) {
+    if (counts[op] === 0 || block[op] === NONE) continue
+    add(op, size + block[op]!)
+    const version = observed[op]!
+    if (version === NONE) continue
+    if (producer[version] !== NONE) add(producer[version]!, op)
+    for (const taker of takers)
+      if (taker[version] !== NONE && taker[version] !== op) add(op, taker[version]!)
+  }
+  return { from: Int32Array.from(from), to: Int32Array.from(to) }
+}

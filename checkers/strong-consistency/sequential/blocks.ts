@@ -1,0 +1,151 @@
+/**
+ * Splits a history of registers into blocks, if every value of a key is installed once: a write, the reads of its
+ * value, the compare-and-set that replaced it, and so on. In a legal order no other write of the key comes between
+ * them. The first block of a key begins with the initial value.
+ *
+ * Operations of unknown outcome count if a counted operation observed what they installed.
+ */
+import { type Key, NONE } from '../../core/history/history.ts'
+import { numberFor } from '../../core/maps.ts'
+import { NEVER } from '../../shared/part.ts'
+import { keyName, type Registers } from '../../shared/registers/registers.ts'
+import { bucketSort } from '../../shared/sorting.ts'
+
+export interface RegisterBlocks {
+  readonly registers: Registers
+  readonly counts: Uint8Array
+  /** By operation of unknown outcome that counts: an operation that observed its value. */
+  readonly shownBy: Int32Array
+  /** By operation: the version that it installed, or NONE. */
+  readonly installed: Int32Array
+  /** By version: the operation that installed it, or NONE. */
+  readonly producer: Int32Array
+  /** By operation: its block; NONE if it does not count or only shows that a value was absent. */
+  readonly block: Int32Array
+  /** Number of blocks. The first ones are the initial blocks of the keys. */
+  readonly size: number
+  /** Number of keys. */
+  readonly keys: number
+  /** By block: its write; NONE for an initial block. */
+  readonly head: Int32Array
+  readonly key: Int32Array
+  readonly chains: ProcessChains
+}
+
+/**
+ * The operations that count, by process: `op[offset[c] … offset[c + 1] - 1]` are those of chain c in program
+ * order.
+ */
+export interface ProcessChains {
+  readonly size: number
+  readonly offset: Int32Array
+  readonly op: Int32Array
+  /** By operation: its chain, and its place in the chain. */
+  readonly of: Int32Array
+  readonly place: Int32Array
+}
+
+/** The operation that installed each version, or the reason if one was installed twice. O(n). */
+export const findProducers = (registers: Registers): Int32Array | string => {
+  const { size, observed, installed, versions } = registers
+  const producer = new Int32Array(versions.size).fill(NONE)
+  for (let op = 0; op < size; op++) {
+    const version = installed[op]!
+    if (version === NONE || version === observed[op]) continue
+    if (version < versions.keys) return `the initial value of ${place(registers, op)} is written`
+    if (producer[version] !== NONE)
+      return `${String(versions.value(version))} is written more than once to ${place(registers, op)}`
+    producer[version] = op
+  }
+  return producer
+}
+
+const place = (registers: Registers, op: number): string => {
+  const key: Key | undefined = keyName(registers, registers.key[op]!)
+  return key === undefined ? 'the register' : `key ${key}`
+}
+
+/** O(n). */
+export const createBlocks = (registers: Registers, producer: Int32Array): RegisterBlocks => {
+  const { size, observed, versions } = registers
+  const { counts, shownBy } = countedOps(registers, producer)
+  const installed = registers.installed.map((version, op) =>
+    version === observed[op] ? NONE : version,
+  )
+  const heads: number[] = []
+  const keys: number[] = []
+  const open = (head: number, ofKey: number): number => {
+    keys.push(ofKey)
+    return heads.push(head) - 1
+  }
+  for (let initial = 0; initial < versions.keys; initial++) open(NONE, initial)
+  const blockOf = new Int32Array(versions.size).fill(NONE)
+  for (let initial = 0; initial < versions.keys; initial++) blockOf[initial] = initial
+  // Follows the compare-and-sets back to the write, and gives all of them its block.
+  const resolve = (version: number): number => {
+    const walked: number[] = []
+    let at = version
+    while (blockOf[at] === NONE) {
+      blockOf[at] = WALKED
+      walked.push(at)
+      const from = producer[at] === NONE ? NONE : observed[producer[at]!]!
+      if (from === NONE) break
+      at = from
+    }
+    // Compare-and-sets that installed the versions of each other have no head; they form a cycle.
+    const known = blockOf[at]!
+    const block = known >= 0 ? known : open(producer[at]!, versions.key(at))
+    for (const one of walked) blockOf[one] = block
+    return block
+  }
+  const block = new Int32Array(size).fill(NONE)
+  for (let op = 0; op < size; op++) {
+    const version = installed[op] === NONE ? observed[op]! : installed[op]!
+    if (counts[op] === 1 && version !== NONE) block[op] = resolve(version)
+  }
+  return {
+    ...{ registers, counts, shownBy, installed, producer, block, key: Int32Array.from(keys) },
+    ...{ size: heads.length, keys: versions.keys, head: headsOf(heads, observed) },
+    chains: createChains(registers.process, counts),
+  }
+}
+
+const WALKED = -2
+
+/** A block that begins with a compare-and-set is a cycle and has no head. */
+const headsOf = (heads: readonly number[], observed: Int32Array): Int32Array =>
+  Int32Array.from(heads, (op) => (op !== NONE && observed[op] === NONE ? op : NONE))
+
+const countedOps = (
+  { size, end, observed }: Registers,
+  producer: Int32Array,
+): Pick<RegisterBlocks, 'counts' | 'shownBy'> => {
+  const counts = new Uint8Array(size)
+  const shownBy = new Int32Array(size).fill(NONE)
+  for (let op = 0; op < size; op++) {
+    if (end[op] === NEVER) continue
+    counts[op] = 1
+    for (let at = op; observed[at] !== NONE; ) {
+      const source = producer[observed[at]!]!
+      if (source === NONE || end[source] !== NEVER || counts[source] === 1) break
+      counts[source] = 1
+      shownBy[source] = at
+      at = source
+    }
+  }
+  return { counts, shownBy }
+}
+
+const createChains = (process: Int32Array, counts: Uint8Array): ProcessChains => {
+  const chains = new Map<number, number>()
+  const of = process.map((one, op) => {
+    if (counts[op] === 0) return NONE
+    return numberFor(chains, one)
+  })
+  const { offset, items } = bucketSort(of, chains.size)
+  const place = new Int32Array(process.length)
+  items.forEach((op, at) => {
+    place[op] = at - offset[of[op]!]!
+  })
+  return { size: chains.size, offset, op: items, of, place }
+}

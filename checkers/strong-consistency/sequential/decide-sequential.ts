@@ -1,0 +1,197 @@
+/**
+ * Decides whether a history is sequentially consistent: by blocks if the model is a register and its values are
+ * unique, else by search.
+ */
+import type { Limits, Stats } from '../../core/checker.ts'
+import { type History, NONE } from '../../core/history/history.ts'
+import type { Model } from '../../core/model.ts'
+import { checkLimits } from '../../shared/limits.ts'
+import { NEVER } from '../../shared/part.ts'
+import { type Registers, registers } from '../../shared/registers/registers.ts'
+import { linearizable } from '../linearizable/index.ts'
+import { createBlocks, findProducers, type RegisterBlocks } from './blocks.ts'
+import { BlockOrdering, type Refutation } from './order-blocks.ts'
+import { createProgram, type Program } from './program.ts'
+import { SequentialSearch } from './search.ts'
+import { findThinAirReads } from './thin-air.ts'
+
+export type SequentialOutcome =
+  | { readonly valid: true; readonly stats: Stats }
+  | {
+      readonly valid: false
+      readonly stats: Stats
+      readonly contradictions: readonly [Contradiction, ...Contradiction[]]
+    }
+
+export interface Contradiction {
+  /** Positions of the invocations that contradict each other, ascending. */
+  readonly core: readonly number[]
+  /** Present if the order of blocks contradicts itself. */
+  readonly refuted?: { readonly refutation: Refutation; readonly blocks: RegisterBlocks }
+}
+
+/** The outcome, or the reason why blocks cannot decide. */
+export const decideByBlocks = (all: Registers, limits: Limits): SequentialOutcome | string => {
+  const thinAir = findThinAirReads(all)
+  const [first, ...others] = thinAir.cores.map((core) => ({ core }))
+  if (first !== undefined) {
+    const stats = { operations: all.size, thinAirReads: thinAir.reads }
+    return { valid: false, stats, contradictions: [first, ...others] }
+  }
+  const producer = findProducers(all)
+  if (typeof producer === 'string') return producer
+  const blocks = createBlocks(all, producer)
+  const counts = { operations: all.size, processes: blocks.chains.size }
+  const decision = new BlockOrdering(blocks, limits)
+  const found = decision.run()
+  const stats: Stats = {
+    ...counts,
+    rounds: decision.saturation.rounds,
+    decisions: decision.decisions,
+  }
+  if (!(found instanceof Int32Array)) {
+    const core = getPositions(all, addSources(blocks, found.core))
+    return {
+      valid: false,
+      stats,
+      contradictions: [{ core, refuted: { refutation: found, blocks } }],
+    }
+  }
+  const counted = found.filter((node) => blocks.counts[node] === 1)
+  if (isLegalOrder(all, counted)) return { valid: true, stats }
+  if (all.differs.size > 0) return 'a failed compare-and-set only tells what the value was not'
+  throw new Error('an order of blocks is no order of their operations')
+}
+
+/**
+ * Adds the operations that installed what the others observed, and those that show unknown outcomes to have
+ * happened.
+ */
+const addSources = (blocks: RegisterBlocks, ops: ReadonlySet<number>): ReadonlySet<number> => {
+  const { producer, shownBy, registers: all } = blocks
+  const closed = new Set(ops)
+  for (const op of closed) {
+    const source = all.observed[op] === NONE ? NONE : producer[all.observed[op]!]!
+    if (source !== NONE) closed.add(source)
+    if (all.end[op] === NEVER) closed.add(shownBy[op]!)
+  }
+  return closed
+}
+
+const getPositions = ({ start }: Registers, ops: ReadonlySet<number>): number[] =>
+  [...ops].sort((a, b) => a - b).map((op) => start[op]!)
+
+/** @throws OutOfLimits, NotInModel */
+export const decideSequential = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  limits: Limits,
+): SequentialOutcome => {
+  let why = 'the model is no register'
+  if (model.registers !== undefined) {
+    const outcome = decideByBlocks(registers(history, model.registers), limits)
+    if (typeof outcome !== 'string') return outcome
+    why = outcome
+  }
+  const real = linearizable(model)(history, limitPolls(limits, LINEARIZABLE_POLLS))
+  if (real.valid === true) return { valid: true, stats: { linearizable: 'yes' } }
+  return new SearchTurns(createProgram(history, model), limits, why).run()
+}
+
+/** How often the search for a linearization may check its limits: about ten seconds. */
+const LINEARIZABLE_POLLS = 1000
+
+/** The same limits, which also end after a number of checks. */
+export const limitPolls = (limits: Limits, polls: number): Limits => {
+  let left = polls
+  return {
+    exceeded: (bytes) => limits.exceeded(bytes) ?? (--left < 0 ? 'enough was tried' : undefined),
+  }
+}
+
+/** Searches each object alone, which may refute, and all together, with growing budgets. */
+export class SearchTurns<S, O> {
+  private readonly whole: SequentialSearch<S, O>
+  private alone: { readonly part: number; readonly search: SequentialSearch<S, O> }[]
+
+  constructor(
+    private readonly program: Program<S, O>,
+    private readonly limits: Limits,
+    private readonly why: string,
+  ) {
+    this.whole = new SequentialSearch(program, () => true)
+    this.alone =
+      program.keys.length < 2
+        ? []
+        : program.keys.map((_, part) => ({
+            part,
+            search: new SequentialSearch(program, (op) => program.object[op] === part),
+          }))
+  }
+
+  run(): SequentialOutcome {
+    const { program } = this
+    for (let budget = 1024; ; budget *= 4) {
+      for (const { part, search } of this.alone) {
+        const outcome = this.goOn(search, budget)
+        if (outcome === 'violation') return this.refuted((op) => program.object[op] === part)
+      }
+      this.alone = this.alone.filter(({ search }) => search.run(0) === 'undecided')
+      const outcome = this.goOn(this.whole, budget)
+      if (outcome === 'violation') return this.refuted(() => true)
+      if (outcome === 'valid') return { valid: true, stats: this.stats() }
+    }
+  }
+
+  private goOn(
+    search: SequentialSearch<S, O>,
+    budget: number,
+  ): ReturnType<SequentialSearch<S, O>['run']> {
+    for (let done = 0; done < budget; done += STEP) {
+      checkLimits(this.limits, this.whole.bytes + (search === this.whole ? 0 : search.bytes))
+      const outcome = search.run(STEP)
+      if (outcome !== 'undecided') return outcome
+    }
+    return 'undecided'
+  }
+
+  private refuted(wanted: (op: number) => boolean): SequentialOutcome {
+    const core = [...this.program.start].filter((_, op) => wanted(op))
+    return { valid: false, stats: this.stats(), contradictions: [{ core }] }
+  }
+
+  private stats(): Stats {
+    return {
+      operations: this.program.ops.length,
+      processes: this.program.chains.length,
+      configurations: this.whole.configurations,
+      searched: this.why,
+    }
+  }
+}
+
+const STEP = 1024
+
+/**
+ * Whether an order holds every completed operation once, keeps program order, and each operation observes what
+ * the one before it left. O(n).
+ *
+ * @param order numbers of operations; numbers beyond the last operation are ignored
+ */
+export const isLegalOrder = (registers: Registers, order: Int32Array): boolean => {
+  const { size, key, process, observed, installed, end, versions, differs } = registers
+  const current = Int32Array.from({ length: versions.keys }, (_, initial) => initial)
+  const lastOf = new Map<number, number>()
+  const done = new Uint8Array(size)
+  for (const op of order) {
+    if (op >= size) continue
+    if (done[op] === 1 || (lastOf.get(process[op]!) ?? NONE) >= op) return false
+    done[op] = 1
+    lastOf.set(process[op]!, op)
+    const now = current[key[op]!]!
+    if (observed[op] !== NONE && observed[op] !== now) return false
+    if (differs.get(op) === now) return false
+    if (installed[op] !== NONE) current[key[op]!] = installed[op]!
+  }
+  return done.every((was, op) => was === 1 || end[op] === NEVER)
+}

@@ -1,0 +1,58 @@
+/**
+ * Sequential consistency (Lamport 1979): one order of all operations of all keys keeps the program order of
+ * each process, and the model allows it. Real time does not matter. Keys cannot be checked separately: each may
+ * have an order that contradicts the others.
+ *
+ * An operation of unknown outcome is the last of its process. It may take effect anywhere after the earlier
+ * operations of its process, or never.
+ *
+ * Registers with unique values are decided by the order of their blocks (`order-blocks.ts`). Other
+ * histories are valid if they are linearizable, and searched otherwise (`search.ts`). Both problems
+ * are NP-complete, so the verdict may be `unknown`.
+ */
+import type { Anomaly, Checker, CheckerPlugin, Limits } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import type { Model } from '../../core/model.ts'
+import casRegister from '../../models/cas-register.ts'
+import { runWithinLimits, unlessOutOfLimits } from '../../shared/limits.ts'
+import { restrictHistory } from '../../shared/minimize.ts'
+import { type Contradiction, decideSequential } from './decide-sequential.ts'
+import { explainContradiction } from './explain-contradiction.ts'
+import { minimizeContradiction } from './minimize-contradiction.ts'
+
+/** A checker for one model: `sequential(casRegister)`. */
+export const sequential =
+  <S, O>(model: Model<S, O>): Checker =>
+  (history, limits) =>
+    runWithinLimits(`the model ${model.name}`, () => {
+      const outcome = decideSequential(history, model, limits)
+      const { stats } = outcome
+      if (outcome.valid) return { valid: true, stats }
+      const [first, ...rest] = outcome.contradictions
+      const told = (one: Contradiction): Anomaly => proveContradiction(history, model, one, limits)
+      return { valid: false, anomalies: [told(first), ...rest.map(told)], stats }
+    })
+
+/** Minimizes a contradiction and decides it again, for the reason of what is left. */
+const proveContradiction = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  { core }: Contradiction,
+  limits: Limits,
+): Anomaly => {
+  const proof = restrictHistory(history, minimizeContradiction(history, model, core, limits))
+  const refuted = unlessOutOfLimits(
+    () => {
+      const again = decideSequential(proof.history, model, limits)
+      return again.valid ? undefined : again.contradictions[0].refuted
+    },
+    () => undefined,
+  )
+  return explainContradiction(history, proof, model, refuted)
+}
+
+export default {
+  summary: 'all operations fit into one order that keeps the order of each process',
+  check: sequential(casRegister),
+  against: sequential,
+} satisfies CheckerPlugin

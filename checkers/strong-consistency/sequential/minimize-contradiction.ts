@@ -1,0 +1,52 @@
+/**
+ * Reduces contradicting operations to a minimal set that still contradicts. An operation is removed with
+ * everything that it may explain, so that the rest does not violate the model only because it is incomplete.
+ */
+import type { Limits } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import type { Model } from '../../core/model.ts'
+import { checkLimits, unlessOutOfLimits } from '../../shared/limits.ts'
+import { minimize, restrictHistory } from '../../shared/minimize.ts'
+import { registers } from '../../shared/registers/registers.ts'
+import { decideByBlocks, limitPolls, SearchTurns } from './decide-sequential.ts'
+import { createProgram, Dependents } from './program.ts'
+
+/** How often one attempt may check the limits. */
+const PATIENCE = 64
+
+/** Positions of the remaining invocations, ascending. Beyond the limits the set is not minimal. */
+export const minimizeContradiction = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  core: readonly number[],
+  limits: Limits,
+): readonly number[] => {
+  const { history: small, from } = restrictHistory(history, core)
+  const program = createProgram(small, model)
+  const positionOf = program.start.map((position) => from[position]!)
+  const dependents = new Dependents(program)
+  const violates = (ops: readonly number[]): boolean => {
+    checkLimits(limits, 0)
+    const rest = restrictHistory(
+      history,
+      Array.from(ops, (op) => positionOf[op]!),
+    )
+    return contradicts(rest.history, model, limitPolls(limits, PATIENCE))
+  }
+  const all = program.ops.map((_, op) => op)
+  const kept = minimize(all, violates, (some, dropped) => dependents.without(some, dropped))
+  return kept.map((op) => positionOf[op]!)
+}
+
+/** Whether a small history is certainly not sequentially consistent. */
+const contradicts = <S, O>(history: History, model: Model<S, O>, limits: Limits): boolean =>
+  unlessOutOfLimits(
+    () => {
+      if (model.registers !== undefined) {
+        const outcome = decideByBlocks(registers(history, model.registers), limits)
+        if (typeof outcome !== 'string') return !outcome.valid
+      }
+      return !new SearchTurns(createProgram(history, model), limits, '').run().valid
+    },
+    () => false,
+  )

@@ -1,0 +1,207 @@
+/**
+ * Decides whether a history of registers with unique values is sequentially consistent: guesses the order of the
+ * blocks by real time, adds all edges that must hold (saturate.ts), and tries the remaining pairs of blocks both
+ * ways, with conflict-directed backjumping (Prosser 1993). The problem is NP-complete (Gibbons and Korach, 1997).
+ */
+import type { Limits } from '../../core/checker.ts'
+import { NONE } from '../../core/history/history.ts'
+import { checkLimits } from '../../shared/limits.ts'
+import { type Buckets, bucketSort } from '../../shared/sorting.ts'
+import { BlockGraph } from './block-graph.ts'
+import type { RegisterBlocks } from './blocks.ts'
+import { addBlockOrder, getBlockOrder, getLatestMoments, orderByRealTime } from './guess-order.ts'
+import { Saturation } from './saturate.ts'
+import { sortTopologically, sortWithGuesses } from './topological-sort.ts'
+
+/** Two blocks of a key in an order. */
+type Pair = readonly [before: number, after: number]
+
+export interface Step {
+  /** The pair of blocks whose order follows from the nodes; undefined if these are a cycle. */
+  readonly claim: { readonly before: number; readonly after: number } | undefined
+  /** Nodes of the graph, each before the next. A cycle repeats its first node at the end. */
+  readonly nodes: readonly number[]
+}
+
+export interface Refutation {
+  /** The operations of all contradictions found, which contradict each other. */
+  readonly core: ReadonlySet<number>
+  readonly steps: readonly Step[] | undefined
+}
+
+/** A decision for a pair of blocks. */
+interface Level {
+  readonly before: number
+  readonly after: number
+  readonly kept: number
+  edge: number
+  /** Once it is reversed: the decisions that led to the contradiction with it. */
+  blamed: Set<number> | undefined
+}
+
+/** How often a guess is repaired before pairs are decided one by one. */
+const REPAIRS = 12
+
+export class BlockOrdering {
+  readonly order: BlockGraph
+  readonly saturation: Saturation
+  decisions = 0
+  private readonly moments: Float64Array
+  private readonly levels: Level[] = []
+  private readonly levelOf = new Map<number, number>()
+  private readonly core = new Set<number>()
+  private members: Buckets | undefined
+
+  constructor(
+    private readonly blocks: RegisterBlocks,
+    private readonly limits: Limits,
+  ) {
+    this.order = new BlockGraph(blocks)
+    this.moments = getLatestMoments(blocks)
+    this.saturation = new Saturation(this.order, this.moments, limits)
+  }
+
+  /** An order of all nodes, or why there is none. @throws OutOfLimits */
+  run(): Int32Array | Refutation {
+    const { saturation } = this
+    checkLimits(this.limits, saturation.bytes)
+    saturation.begin()
+    const asRecorded = this.asRecorded()
+    if (asRecorded !== undefined) return asRecorded
+    for (;;) {
+      const outcome = saturation.round()
+      if (typeof outcome !== 'boolean') {
+        checkLimits(this.limits, saturation.bytes)
+        const { used, steps } = this.explain(outcome)
+        if (!this.turn(used)) return { core: this.core, steps: used.size === 0 ? steps : undefined }
+        continue
+      }
+      const doubtful = this.repair()
+      if (doubtful instanceof Int32Array) return doubtful
+      if (!outcome) this.choose(doubtful)
+    }
+  }
+
+  /** The order of blocks in a linearizable history, if it is one. */
+  private asRecorded(): Int32Array | undefined {
+    const kept = this.order.added
+    addBlockOrder(this.order, orderByRealTime(this.blocks), this.saturation.stamp)
+    const sorted = sortTopologically(this.order)
+    this.order.undo(kept)
+    return sorted instanceof Int32Array ? sorted : undefined
+  }
+
+  /**
+   * Guesses by real time, and again with the conflicting pairs reversed. @returns an order, or the conflicting
+   * pairs of the first guess
+   */
+  private repair(): Int32Array | readonly Pair[] {
+    const { order, saturation } = this
+    const kept = order.added
+    let first: readonly Pair[] | undefined
+    for (let tries = 0; tries < REPAIRS; tries++) {
+      checkLimits(this.limits, saturation.bytes)
+      const sorted = sortTopologically(order, this.moments)
+      if (!(sorted instanceof Int32Array)) break
+      const outcome = this.attempt(getBlockOrder(this.blocks, sorted))
+      if (outcome instanceof Int32Array) return outcome
+      first ??= outcome
+      for (const [before, after] of outcome) order.add(after, before, saturation.stamp)
+    }
+    order.undo(kept)
+    return first!
+  }
+
+  /** Sorts with a guessed order. @returns an order, or the pairs of the guess that conflict */
+  private attempt(inOrder: Int32Array): Int32Array | readonly Pair[] {
+    const { order, moments } = this
+    const kept = order.added
+    addBlockOrder(order, inOrder, this.saturation.stamp)
+    const gap = (edge: number): number =>
+      Math.abs(moments[order.after[edge]!]! - moments[order.before[edge]!]!)
+    const outcome = sortWithGuesses(order, kept, gap)
+    order.undo(kept)
+    if (outcome instanceof Int32Array) return outcome
+    return outcome.map((edge) => [order.before[edge]!, order.after[edge]!])
+  }
+
+  /** Decides the undecided pairs of a guess, each reversed first. */
+  private choose(pairs: readonly Pair[]): void {
+    const { order } = this
+    const isOpen = ([before, after]: Pair): boolean => {
+      const head = this.blocks.head[after]!
+      return !order.path([order.close(before)], (node) => node === head, Number.POSITIVE_INFINITY)
+    }
+    const open = pairs.filter(isOpen)
+    if (open.length === 0) throw new Error('a guess that follows from an order contradicts it')
+    for (const [before, after] of open) {
+      this.decisions++
+      const level = { before: after, after: before, kept: order.added, edge: NONE }
+      this.levels.push({ ...level, blamed: undefined })
+      this.put(this.levels.at(-1)!, after, before)
+    }
+  }
+
+  private put(level: Level, before: number, after: number): void {
+    level.edge = this.order.added
+    this.levelOf.set(level.edge, this.levels.length - 1)
+    this.order.add(before, after, this.saturation.stamp++)
+  }
+
+  /** Reverses the last decision to blame. @returns false if none is left */
+  private turn(used: Set<number>): boolean {
+    const blamed = new Set(used)
+    for (let top = this.levels.length - 1; top >= 0; top--) {
+      const level = this.levels[top]!
+      this.order.undo(level.kept)
+      this.levelOf.delete(level.edge)
+      if (blamed.delete(top)) {
+        if (level.blamed === undefined) {
+          level.blamed = blamed
+          this.put(level, level.after, level.before)
+          return true
+        }
+        for (const one of level.blamed) blamed.add(one)
+      }
+      this.levels.pop()
+    }
+    return false
+  }
+
+  /** A cycle with everything that its edges follow from, and the decisions used. */
+  private explain(cycle: readonly number[]): {
+    readonly used: Set<number>
+    readonly steps: readonly Step[]
+  } {
+    const { order } = this
+    const used = new Set<number>()
+    const steps: Step[] = [{ claim: undefined, nodes: cycle }]
+    const claimed = new Set<number>()
+    for (const { nodes } of steps) {
+      for (const one of nodes) if (one < this.blocks.block.length) this.core.add(one)
+      for (const edge of order.along(nodes)) {
+        const [before, after] = [order.before[edge]!, order.after[edge]!]
+        if (before < this.blocks.keys || claimed.has(edge)) continue
+        claimed.add(edge)
+        const level = this.levelOf.get(edge)
+        if (level === undefined) steps.push(this.derive(before, after, edge))
+        else used.add(level)
+      }
+    }
+    return { used, steps }
+  }
+
+  private derive(before: number, after: number, edge: number): Step {
+    const { order, blocks } = this
+    const inside = (node: number): boolean => blocks.block[node] === after
+    const nodes = order.path(this.membersOf(before), inside, order.stamp[edge]!)
+    if (nodes === undefined) throw new Error('an order of blocks follows from nothing')
+    return { claim: { before, after }, nodes }
+  }
+
+  private membersOf(block: number): readonly number[] {
+    this.members ??= bucketSort(this.blocks.block, this.blocks.size)
+    const { offset, items } = this.members
+    return [...items.subarray(offset[block]!, offset[block + 1]!)]
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * A history as sequential consistency sees it: the operations of each process in program order, on independent
+ * objects. Real time matters only for what the search tries first.
+ */
+import type { History, Key } from '../../core/history/history.ts'
+import { appendTo, numberFor } from '../../core/maps.ts'
+import { getObjectModel, type Model } from '../../core/model.ts'
+import { classifyOperations, type OperationClasses, readOperations } from '../../shared/part.ts'
+import { Effects } from '../linearizable/effects.ts'
+import { Machine } from '../linearizable/machine.ts'
+
+/** The operations that count, numbered in the order of their invocations. */
+export interface Program<S, O> {
+  readonly model: Model<S, O>
+  readonly ops: readonly O[]
+  readonly start: Int32Array
+  /** Position of the completion; NEVER if the outcome is unknown. */
+  readonly end: Int32Array
+  /** By operation: the number of its object. */
+  readonly object: Int32Array
+  /** By object. */
+  readonly keys: readonly (Key | undefined)[]
+  readonly classes: OperationClasses<O>
+  readonly machines: readonly Machine<S, O>[]
+  /** By operation: the number of its process; `chains` lists the operations of each process. */
+  readonly chain: Int32Array
+  readonly chains: readonly (readonly number[])[]
+}
+
+/** @throws NotInModel */
+export const createProgram = <S, O>(history: History, model: Model<S, O>): Program<S, O> => {
+  const { whole, group, keys } = readOperations(history, model)
+  const { ops, start, end } = whole
+  const classes = classifyOperations(whole, model)
+  const numbers = new Map<number, number>()
+  const chains: number[][] = []
+  const chain = start.map((position, op) => {
+    const number = numberFor(numbers, history.columns.process[position]!)
+    if (number === chains.length) chains.push([])
+    chains[number]!.push(op)
+    return number
+  })
+  // One machine serves all objects, unless their initial states differ.
+  const shared = new Machine(model, classes.ops)
+  const machines = keys.map((key) =>
+    model.ofKey === undefined ? shared : new Machine(getObjectModel(model, key), classes.ops),
+  )
+  return { model, ops, start, end, object: group, keys, classes, machines, chain, chains }
+}
+
+/** Finds what must be removed together with operations, so that a legal order stays legal. */
+export class Dependents<S, O> {
+  private readonly effects: Effects<S, O>
+  private readonly byClass = new Map<number, number[]>()
+
+  constructor(private readonly program: Program<S, O>) {
+    this.effects = new Effects(program.classes, program.model)
+    program.classes.of.forEach((cls, op) => {
+      appendTo(this.byClass, cls, op)
+    })
+  }
+
+  /**
+   * The operations of `kept` that remain without `dropped` and everything that these may explain. An operation
+   * explains nothing of another object, and nothing that its process did before.
+   */
+  without(kept: readonly number[], dropped: readonly number[]): number[] {
+    const { classes, object, chain } = this.program
+    const gone = new Set(dropped)
+    const left = new Set(kept)
+    for (const cause of gone)
+      for (const cls of this.effects.of(classes.of[cause]!))
+        for (const effect of this.byClass.get(cls)!) {
+          if (!left.has(effect) || object[effect] !== object[cause]) continue
+          if (chain[effect] !== chain[cause] || effect > cause) gone.add(effect)
+        }
+    return kept.filter((op) => !gone.has(op))
+  }
+}

@@ -1,0 +1,101 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { unlimited } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import type { Model } from '../../core/model.ts'
+import casRegister from '../../models/cas-register.ts'
+import kv from '../../models/kv.ts'
+import { restrictHistory } from '../../shared/minimize.ts'
+import { registers } from '../../shared/registers/registers.ts'
+import { only, randomHistories } from '../../testing/histories.ts'
+import { runsOf } from '../../testing/runs.ts'
+import { randomImplications } from '../../testing/sequential-histories.ts'
+import { sequentialByForce } from '../../testing/sequential-oracle.ts'
+import { casSubject, kvSubject } from '../../testing/subjects.ts'
+import { weakHistories } from '../../testing/weak-histories.ts'
+import { decideByBlocks, SearchTurns } from './decide-sequential.ts'
+import { sequential } from './index.ts'
+import { createProgram } from './program.ts'
+
+const seed = 20261121
+const runs = runsOf(1000)
+
+describe('the verdict is that of the definition', () => {
+  const generators: Record<string, { histories: fc.Arbitrary<History>; model: Model }> = {
+    'registers with unique values': {
+      histories: weakHistories({ operations: 9, unique: true, indeterminate: 3, isTimeless: true }),
+      model: casRegister,
+    },
+    'registers whose values repeat': {
+      histories: weakHistories({
+        operations: 8,
+        unique: false,
+        indeterminate: 3,
+        isTimeless: true,
+      }),
+      model: casRegister,
+    },
+    'registers in real time': { histories: randomHistories(casSubject, 7), model: casRegister },
+    'a key-value store': { histories: randomHistories(kvSubject, 7), model: kv },
+  }
+  for (const [name, { histories, model }] of Object.entries(generators))
+    test(`on ${name}, and each proof is minimal`, () => {
+      const check = sequential(model)
+      const seen = { true: 0, false: 0 }
+      fc.assert(
+        fc.property(histories, (history) => {
+          const consistent = sequentialByForce(history, model)
+          seen[`${consistent}`]++
+          const verdict = check(history, unlimited)
+          expect(verdict.valid).toBe(consistent)
+          if (verdict.valid !== false) return
+          for (const { ops } of verdict.anomalies) minimal(history, model, ops)
+        }),
+        { numRuns: runs, seed },
+      )
+      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 20)
+    })
+
+  /** The proof violates; without any operation that explains no other one of it, it does not. */
+  const minimal = (history: History, model: Model, ops: readonly number[]): void => {
+    const proof = only(history, ops)
+    expect(sequentialByForce(proof, model)).toBe(false)
+    const { ops: read, object: part, chain } = createProgram(proof, model)
+    for (const [gone, op] of read.entries()) {
+      const explains = read.some(
+        (other, kept) =>
+          kept !== gone &&
+          part[kept] === part[gone] &&
+          !(chain[kept] === chain[gone] && kept < gone) &&
+          !model.pure(op) &&
+          (model.explains?.(op, other) ?? true),
+      )
+      if (explains) continue
+      const rest = ops.filter((_, at) => at !== gone)
+      expect(sequentialByForce(only(history, rest), model)).toBe(true)
+    }
+  }
+
+  test('on writes whose order only follows from all reads together', () => {
+    const seen = { true: 0, false: 0 }
+    let decided = 0
+    fc.assert(
+      fc.property(randomImplications(4, 12), (history) => {
+        const blocks = decideByBlocks(registers(history, casRegister.registers!), unlimited)
+        const search = new SearchTurns(createProgram(history, casRegister), unlimited, '').run()
+        if (typeof blocks === 'string') throw new Error(blocks)
+        expect(blocks.valid).toBe(search.valid)
+        seen[`${search.valid}`]++
+        if (Number(blocks.stats.decisions) > 0) decided++
+        if (blocks.valid) return
+        const [{ core }] = blocks.contradictions
+        const again = restrictHistory(history, core).history
+        expect(new SearchTurns(createProgram(again, casRegister), unlimited, '').run().valid).toBe(
+          false,
+        )
+      }),
+      { numRuns: runs / 4, seed },
+    )
+    expect(Math.min(seen.true, seen.false, decided)).toBeGreaterThan(runs / 200)
+  })
+})

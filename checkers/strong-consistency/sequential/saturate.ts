@@ -1,0 +1,224 @@
+/**
+ * Adds what every legal order must have: if an operation of block A must come before one of block B of the same
+ * key, all of A must come before all of B (the saturation of Bouajjani, Enea and Hamza, POPL 2017, and Zennou et
+ * al., CAV 2019, on blocks). A cycle refutes sequential consistency; the absence of one proves nothing.
+ *
+ * Vector clocks tell which operations reach a node. They are computed for a few processes at a time.
+ */
+import type { Limits } from '../../core/checker.ts'
+import { NONE } from '../../core/history/history.ts'
+import { checkLimits } from '../../shared/limits.ts'
+import { binarySearch, bucketSort } from '../../shared/sorting.ts'
+import type { BlockGraph } from './block-graph.ts'
+import type { ProcessChains } from './blocks.ts'
+import { sortTopologically } from './topological-sort.ts'
+
+const WIDTH = 32
+
+/** The least number of nodes to visit: all of a small history. */
+const LEAST_WINDOW = 8192
+
+export class Saturation {
+  rounds = 0
+  stamp = 1
+  private readonly clock: Int32Array
+  /** By block: how many operations of each process are in it or in blocks known to precede it. */
+  private readonly passed: Int32Array
+  private readonly width: number
+  private readonly rank: Int32Array
+  private readonly lookUps: LookUp[] = []
+
+  constructor(
+    private readonly order: BlockGraph,
+    private readonly moments: Float64Array,
+    private readonly limits: Limits,
+  ) {
+    const { blocks } = order
+    this.width = Math.max(1, Math.min(WIDTH, blocks.chains.size))
+    this.clock = new Int32Array(order.nodes * this.width)
+    this.passed = new Int32Array(blocks.size * this.width)
+    this.rank = new Int32Array(order.nodes)
+    const key = blocks.block.map((block) => (block === NONE ? NONE : blocks.key[block]!))
+    for (let chain = 0; chain < blocks.chains.size; chain += this.width)
+      this.lookUps.push(new LookUp(blocks.chains, chain, this.width, key))
+  }
+
+  get bytes(): number {
+    return (this.clock.length + this.passed.length + this.rank.length) * 4 + this.order.bytes
+  }
+
+  /**
+   * Adds what follows at once, with stamp 0: the initial block of a key is its first, and blocks of a key that
+   * one process used come in this order.
+   */
+  begin(): void {
+    const { order } = this
+    const { blocks } = order
+    for (let block = blocks.keys; block < blocks.size; block++)
+      if (blocks.head[block] !== NONE) order.add(blocks.key[block]!, block, 0)
+    const { chains, block } = blocks
+    const last = new Int32Array(blocks.keys)
+    for (let chain = 0; chain < chains.size; chain++) {
+      last.fill(NONE)
+      for (let at = chains.offset[chain]!; at < chains.offset[chain + 1]!; at++) {
+        const now = block[chains.op[at]!]!
+        if (now === NONE) continue
+        const before = last[blocks.key[now]!]!
+        last[blocks.key[now]!] = now
+        if (before >= blocks.keys && before !== now && blocks.head[now] !== NONE)
+          order.add(before, now, 0)
+      }
+    }
+  }
+
+  /** Visits all blocks once. @returns a cycle, or whether an edge was added */
+  round(): readonly number[] | boolean {
+    // In an order close to real time, operations that influence each other are close together.
+    const sorted = sortTopologically(this.order, this.moments)
+    if (!(sorted instanceof Int32Array)) return sorted
+    this.rounds++
+    sorted.forEach((node, at) => {
+      this.rank[node] = at
+    })
+    const before = this.order.added
+    const { chains } = this.order.blocks
+    for (let chain = 0; chain < chains.size; chain += this.width) {
+      checkLimits(this.limits, this.bytes)
+      this.pass(sorted, chain)
+      this.stamp++
+    }
+    return this.order.added > before
+  }
+
+  /** Computes the clocks of the processes from `chain` on for the nodes that they may change. */
+  private pass(sorted: Int32Array, chain: number): void {
+    const { order } = this
+    const { blocks, offset, to, lastOut } = order
+    const operations = blocks.block.length
+    const lookUp = this.lookUps[chain / this.width]!
+    const [from, until] = this.window(chain)
+    this.clock.fill(0)
+    this.passed.fill(0)
+    for (let rank = from; rank < until; rank++) {
+      const node = sorted[rank]!
+      const block = node - operations
+      if (block < 0) this.count(node, chain)
+      else this.conclude(block, lookUp)
+      for (let at = offset[node]!; at < offset[node + 1]!; at++) this.push(node, to[at]!)
+      if (block < 0) continue
+      for (let edge = lastOut[block]!; edge !== NONE; edge = order.previousOut[edge]!) {
+        const after = order.after[edge]!
+        this.push(node, blocks.head[after]!)
+        this.join(after, block)
+      }
+    }
+  }
+
+  /**
+   * The ranks of the nodes to visit: from the first operation of the processes to as far again behind their
+   * last one. What is missed beyond is left to decisions.
+   */
+  private window(chain: number): readonly [number, number] {
+    const { chains } = this.order.blocks
+    let from = this.rank.length
+    let until = 0
+    for (let one = chain; one < Math.min(chain + this.width, chains.size); one++) {
+      from = Math.min(from, this.rank[chains.op[chains.offset[one]!]!]!)
+      until = Math.max(until, this.rank[chains.op[chains.offset[one + 1]! - 1]!]!)
+    }
+    return [from, Math.min(this.rank.length, until + (until - from) + LEAST_WINDOW)]
+  }
+
+  private count(op: number, chain: number): void {
+    const { clock, passed, width } = this
+    const { chains, block } = this.order.blocks
+    const column = chains.of[op]! - chain
+    if (column < 0 || column >= width) return
+    const count = chains.place[op]! + 1
+    clock[op * width + column] = count
+    const own = block[op]! * width + column
+    if (block[op] !== NONE && passed[own]! < count) passed[own] = count
+  }
+
+  /** Everything that reaches `from` also reaches `to`. */
+  private push(from: number, to: number): void {
+    const { clock, width } = this
+    const source = from * width
+    const target = to * width
+    for (let i = 0; i < width; i++) {
+      const count = clock[source + i]!
+      if (clock[target + i]! < count) clock[target + i] = count
+    }
+  }
+
+  /** Adds edges from the blocks that reach this one, except those that follow from others. */
+  private conclude(block: number, lookUp: LookUp): void {
+    const { order, clock, passed, width, rank } = this
+    const { blocks } = order
+    const key = blocks.key[block]!
+    const at = order.close(block) * width
+    const found: number[] = []
+    for (let i = 0; i < width; i++) {
+      const count = clock[at + i]!
+      if (count === 0 || passed[block * width + i]! >= count) continue
+      const op = lookUp.last(i, key, count)
+      if (op === NONE || passed[block * width + i]! > blocks.chains.place[op]!) continue
+      const before = blocks.block[op]!
+      if (before !== block && before >= blocks.keys) found.push(op)
+    }
+    if (found.length === 0 || blocks.head[block] === NONE) return
+    const close = (op: number): number => rank[order.close(blocks.block[op]!)]!
+    found.sort((a, b) => close(b) - close(a))
+    for (const op of found) {
+      const column = blocks.chains.of[op]! % width
+      if (passed[block * width + column]! > blocks.chains.place[op]!) continue
+      order.add(blocks.block[op]!, block, this.stamp)
+      this.join(block, blocks.block[op]!)
+    }
+  }
+
+  /** Everything that precedes `before`, and it itself, precedes `block`. */
+  private join(block: number, before: number): void {
+    const { passed, width } = this
+    const target = block * width
+    const source = before * width
+    for (let i = 0; i < width; i++)
+      if (passed[target + i]! < passed[source + i]!) passed[target + i] = passed[source + i]!
+  }
+}
+
+/** The last operation on a key among the first ones of a process, for a few processes. */
+class LookUp {
+  /** Operations of a process on a key are in bucket `column * keys + key`. */
+  private readonly offset: Int32Array
+  private readonly ops: Int32Array
+  private readonly keys: number
+
+  constructor(
+    private readonly chains: ProcessChains,
+    chain: number,
+    width: number,
+    key: Int32Array,
+  ) {
+    const until = Math.min(chain + width, chains.size)
+    const all = chains.op.subarray(chains.offset[chain]!, chains.offset[until]!)
+    this.keys = all.reduce((most, op) => Math.max(most, key[op]! + 1), 0)
+    const bucketOf = all.map((op) =>
+      key[op] === NONE ? NONE : (chains.of[op]! - chain) * this.keys + key[op]!,
+    )
+    const { offset, items } = bucketSort(bucketOf, width * this.keys)
+    this.offset = offset
+    this.ops = items.map((at) => all[at]!)
+  }
+
+  /** The last operation on `key` among the first `count` of a process, or NONE. O(log n). */
+  last(column: number, key: number, count: number): number {
+    if (key >= this.keys) return NONE
+    const { ops, offset } = this
+    const { place } = this.chains
+    const bucket = column * this.keys + key
+    const begin = offset[bucket]!
+    const end = binarySearch(begin, offset[bucket + 1]!, (at) => place[ops[at]!]! >= count)
+    return end === begin ? NONE : ops[end - 1]!
+  }
+}

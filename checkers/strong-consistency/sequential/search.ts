@@ -1,0 +1,160 @@
+/**
+ * Searches for one order of all operations that keeps program order and that the model allows, for any model. A
+ * configuration is the progress of each process and the state of each object; visited ones are remembered, as
+ * in Lowe 2017 and Wing and Gong 1993 for linearizability. A possible operation that changes no state is
+ * applied at once. Operations that completed first are tried first.
+ */
+import { NEVER } from '../../shared/part.ts'
+import { IMPOSSIBLE } from '../linearizable/machine.ts'
+import { Memo } from '../linearizable/memo.ts'
+import type { Program } from './program.ts'
+
+export type Outcome = 'valid' | 'violation' | 'undecided'
+
+export class SequentialSearch<S, O> {
+  configurations = 0
+  deepest = 0
+  /** The operations done, in order: a legal order if the outcome is valid. */
+  readonly trail: number[] = []
+  /** By place in the trail: the process, and the state of the object before the operation. */
+  private readonly chainOf: number[] = []
+  private readonly previousState: number[] = []
+  /** For each open choice: the length of the trail before it, and the rank of the operation tried last. */
+  private readonly marks: number[] = []
+  private readonly tried: number[] = []
+  /** The progress of each process, then the state of each object. */
+  private readonly now: Int32Array
+  private readonly stateAt: Int32Array
+  private readonly chains: readonly (readonly number[])[]
+  private readonly rank: Int32Array
+  private readonly memo: Memo
+  private remaining: number
+  private outcome: Outcome = 'undecided'
+  private begun = false
+
+  /** @param wanted whether an operation takes part in the search */
+  constructor(
+    private readonly program: Program<S, O>,
+    wanted: (op: number) => boolean,
+  ) {
+    const { end, keys, start } = program
+    this.chains = program.chains
+      .map((chain) => chain.filter(wanted))
+      .filter((chain) => chain.length > 0)
+    this.rank = end.map((at, op) => (at === NEVER ? NEVER - end.length + op : at))
+    const width = Math.max(2, this.chains.length + keys.length)
+    this.now = new Int32Array(width)
+    this.memo = new Memo(width - 2, 0)
+    this.remaining = start.filter((_, op) => wanted(op) && end[op] !== NEVER).length
+    this.stateAt = this.now.subarray(this.chains.length)
+  }
+
+  get bytes(): number {
+    const machines = new Set(this.program.machines)
+    const held = this.memo.bytes + this.trail.length * 32
+    return [...machines].reduce((sum, { bytes }) => sum + bytes, held)
+  }
+
+  /** Continues for about this many configurations. */
+  run(budget: number): Outcome {
+    const until = this.configurations + budget
+    if (!this.begun) {
+      this.begun = true
+      this.enter()
+    }
+    while (this.outcome === 'undecided' && this.configurations < until) this.advance()
+    return this.outcome
+  }
+
+  /** Tries the next operation of the last choice, or goes back. */
+  private advance(): void {
+    const at = this.marks.length - 1
+    if (at < 0) {
+      this.outcome = 'violation'
+      return
+    }
+    this.undo(this.marks[at]!)
+    const chain = this.candidate(this.tried[at]!)
+    if (chain < 0) {
+      this.marks.pop()
+      this.tried.pop()
+      return
+    }
+    this.tried[at] = this.rank[this.next(chain)]!
+    this.perform(chain)
+    this.enter()
+  }
+
+  /** Enters the current configuration unless it was visited. */
+  private enter(): void {
+    this.performPure()
+    if (this.trail.length > this.deepest) this.deepest = this.trail.length
+    if (this.remaining === 0) this.outcome = 'valid'
+    else if (this.memo.add(this.now, 0)) {
+      this.configurations++
+      this.marks.push(this.trail.length)
+      this.tried.push(-1)
+    }
+  }
+
+  private performPure(): void {
+    const { classes } = this.program
+    for (let moved = true; moved; ) {
+      moved = false
+      for (let chain = 0; chain < this.chains.length; chain++)
+        for (;;) {
+          const op = this.next(chain)
+          if (op < 0 || classes.pure[classes.of[op]!] === 0 || !this.possible(op)) break
+          this.perform(chain)
+          moved = true
+        }
+    }
+  }
+
+  /** The process whose next operation is possible and has the smallest rank above one; -1 if there is none. */
+  private candidate(above: number): number {
+    let best = -1
+    let least = NEVER
+    for (let chain = 0; chain < this.chains.length; chain++) {
+      const op = this.next(chain)
+      if (op < 0) continue
+      const rank = this.rank[op]!
+      if (rank <= above || rank >= least || !this.possible(op)) continue
+      best = chain
+      least = rank
+    }
+    return best
+  }
+
+  private next(chain: number): number {
+    return this.chains[chain]![this.now[chain]!] ?? -1
+  }
+
+  private possible(op: number): boolean {
+    const { machines, classes, object } = this.program
+    const at = object[op]!
+    return machines[at]!.step(this.stateAt[at]!, classes.of[op]!) !== IMPOSSIBLE
+  }
+
+  private perform(chain: number): void {
+    const { machines, classes, end } = this.program
+    const op = this.next(chain)
+    const object = this.program.object[op]!
+    this.trail.push(op)
+    this.previousState.push(this.stateAt[object]!)
+    this.stateAt[object] = machines[object]!.step(this.stateAt[object]!, classes.of[op]!)
+    this.now[chain]!++
+    if (end[op] !== NEVER) this.remaining--
+    this.chainOf.push(chain)
+  }
+
+  private undo(length: number): void {
+    const { object, end } = this.program
+    while (this.trail.length > length) {
+      const op = this.trail.pop()!
+      this.stateAt[object[op]!] = this.previousState.pop()!
+      this.now[this.chainOf.pop()!]!--
+      if (end[op] !== NEVER) this.remaining++
+    }
+  }
+}

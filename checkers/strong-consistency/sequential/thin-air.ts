@@ -1,0 +1,66 @@
+/**
+ * Reads out of thin air (ThinAirRead of Bouajjani, Enea and Hamza, POPL 2017): operations that observed a value
+ * which no order can have left in the register. A version is possible if it is initial, written, or installed
+ * by a compare-and-set of a possible one. Values may repeat.
+ */
+import { NONE } from '../../core/history/history.ts'
+import { appendTo } from '../../core/maps.ts'
+import { NEVER } from '../../shared/part.ts'
+import type { Registers } from '../../shared/registers/registers.ts'
+
+export interface ThinAirReads {
+  readonly reads: number
+  /** For the first one of each key, of ten keys at most: the positions of the invocations that prove it. */
+  readonly cores: readonly (readonly number[])[]
+}
+
+const SHOWN = 10
+
+/** O(n). */
+export const findThinAirReads = (registers: Registers): ThinAirReads => {
+  const { size, observed, end, key } = registers
+  const possible = findPossibleVersions(registers)
+  const first = new Map<number, number>()
+  let reads = 0
+  for (let op = 0; op < size; op++) {
+    if (observed[op] === NONE || possible[observed[op]!] === 1 || end[op] === NEVER) continue
+    reads++
+    if (!first.has(key[op]!)) first.set(key[op]!, op)
+  }
+  const shown = [...first.values()].slice(0, SHOWN)
+  return { reads, cores: shown.map((op) => findCore(registers, op)) }
+}
+
+const findPossibleVersions = ({ size, observed, installed, versions }: Registers): Uint8Array => {
+  const possible = new Uint8Array(versions.size).fill(1, 0, versions.keys)
+  /** By version: what compare-and-sets installed in its place. */
+  const successors = new Map<number, number[]>()
+  for (let op = 0; op < size; op++)
+    if (installed[op] !== NONE)
+      if (observed[op] === NONE) possible[installed[op]!] = 1
+      else appendTo(successors, observed[op]!, installed[op]!)
+  const reached = [...successors.keys()].filter((version) => possible[version] === 1)
+  // The loop also visits the versions that it adds.
+  for (const version of reached)
+    for (const next of successors.get(version) ?? [])
+      if (possible[next] === 0) {
+        possible[next] = 1
+        reached.push(next)
+      }
+  return possible
+}
+
+/** The operation with all that installed what it saw, and so on: none of them can have happened. */
+const findCore = ({ size, observed, installed, start }: Registers, op: number): number[] => {
+  const ops = new Set([op])
+  const wanted = new Set([observed[op]!])
+  for (let before = -1; before < wanted.size; ) {
+    before = wanted.size
+    for (let other = 0; other < size; other++) {
+      if (installed[other] === NONE || !wanted.has(installed[other]!)) continue
+      ops.add(other)
+      wanted.add(observed[other]!)
+    }
+  }
+  return [...ops].sort((a, b) => a - b).map((one) => start[one]!)
+}

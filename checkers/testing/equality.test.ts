@@ -1,0 +1,149 @@
+/**
+ * One equality for all checkers: a verdict does not change when every number is a map or a set instead, whose parts come in another
+ * order each time. The verdicts on numbers are compared with brute force elsewhere.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { type Checker, unlimited } from '../core/checker.ts'
+import { type EventInput, History } from '../core/history/history.ts'
+import { primitive } from '../core/model.ts'
+import { set } from '../data-types/set/index.ts'
+import { totalQueue } from '../data-types/total-queue/index.ts'
+import { uniqueIds } from '../data-types/unique-ids.ts'
+import casRegister from '../models/cas-register.ts'
+import queue from '../models/queue.ts'
+import setModel from '../models/set.ts'
+import { linearizable } from '../strong-consistency/linearizable/index.ts'
+import { listAppend } from '../transactions/list-append.ts'
+import { rwRegister } from '../transactions/rw-register.ts'
+import { transactionalHistories } from './isolation-histories.ts'
+import { runsOf } from './runs.ts'
+import { uniqueHistories } from './unique.ts'
+
+const runs = { seed: 20261218, numRuns: runsOf(300) }
+
+/** Another value for each number, equal exactly for equal numbers, written in one of two ways. */
+const shaped = (value: unknown, turn: number): unknown => {
+  if (typeof value !== 'number')
+    return Array.isArray(value) ? value.map((part) => shaped(part, turn)) : value
+  return turn % 2 === 0
+    ? { id: value, of: [{ a: 1, b: null }] }
+    : { of: [{ b: null, a: 1 }], id: value }
+}
+
+const inTransaction = (value: unknown, turn: number): unknown =>
+  (value as readonly (readonly unknown[])[]).map(([f, key, given]) => [f, key, shaped(given, turn)])
+
+/** Operations one after another or two at a time, with few values, so that some answers are wrong. */
+const simple = (...fs: readonly string[]): fc.Arbitrary<History> =>
+  fc
+    .array(
+      fc.record({ f: fc.constantFrom(...fs), one: fc.nat(3), all: fc.subarray([0, 1, 2, 3]) }),
+      {
+        minLength: 1,
+        maxLength: 7,
+      },
+    )
+    .map((steps) => {
+      const events = steps.flatMap(({ f, one, all }, at): EventInput[] => {
+        const asks = f === 'read' || f === 'dequeue' || f === 'generate'
+        const given = f === 'read' ? all : one
+        return [
+          { type: 'invoke', process: at, f, value: asks ? null : one },
+          { type: 'ok', process: at, f, value: given },
+        ]
+      })
+      return History.from(events)
+    })
+
+const subjects: readonly (readonly [string, Checker, fc.Arbitrary<History>, typeof shaped])[] = [
+  [
+    'cas-register',
+    linearizable(casRegister),
+    uniqueHistories(6, { unknown: 20, wrong: 30, tells: true }),
+    shaped,
+  ],
+  ['queue', linearizable(queue), simple('enqueue', 'dequeue'), shaped],
+  ['set, linearizable', linearizable(setModel), simple('add', 'read'), shaped],
+  ['set', set, simple('add', 'read'), shaped],
+  ['total-queue', totalQueue, simple('enqueue', 'dequeue'), shaped],
+  ['unique-ids', uniqueIds, simple('generate'), shaped],
+  [
+    'list-append',
+    listAppend('strict-serializable'),
+    transactionalHistories('list-append', 5),
+    inTransaction,
+  ],
+  [
+    'rw-register',
+    rwRegister('strict-serializable'),
+    transactionalHistories('rw-register', 5),
+    inTransaction,
+  ],
+]
+
+describe.each(subjects)('%s', (_, check, histories, change) => {
+  test('judges maps as it judges numbers', () => {
+    let violations = 0
+    fc.assert(
+      fc.property(
+        histories,
+        fc.array(fc.nat(1), { minLength: 20, maxLength: 20 }),
+        (plain, turns) => {
+          const events = [...plain].map((event, at) => ({
+            ...event,
+            value: change(event.value, turns[at % 20]!),
+          }))
+          const { valid } = check(plain, unlimited)
+          if (valid === false) violations++
+          expect(check(History.from(events), unlimited).valid).toBe(valid)
+        },
+      ),
+      runs,
+    )
+    expect(violations).toBeGreaterThan(0)
+  })
+})
+
+describe('two values', () => {
+  const shuffled = (value: unknown, draw: fc.GeneratorValue): unknown => {
+    if (typeof value !== 'object' || value === null) return value
+    if (Array.isArray(value)) return value.map((part) => shuffled(part, draw))
+    const entries = Object.entries(value)
+    const order = draw(fc.shuffledSubarray, entries, { minLength: entries.length })
+    return Object.fromEntries(order.map(([key, part]) => [key, shuffled(part, draw)]))
+  }
+  const json = fc
+    .jsonValue({ maxDepth: 3 })
+    .map((value) => JSON.parse(JSON.stringify(value)) as unknown)
+
+  test('are equal when only the order of keys differs', () => {
+    fc.assert(
+      fc.property(json, fc.gen(), (value, draw) => {
+        expect(primitive(shuffled(value, draw))).toBe(primitive(value))
+      }),
+      runs,
+    )
+  })
+
+  test('are equal exactly when they are deeply equal', () => {
+    const few = fc.letrec<{ value: unknown }>((tie) => ({
+      value: fc.oneof(
+        { depthSize: 'small' },
+        fc.constantFrom(null, true, 0, 1, '', '1', 'null', '[]', '\u0000[]', '\u0000"\u0000[]"'),
+        fc.array(tie('value'), { maxLength: 2 }),
+        fc.dictionary(fc.constantFrom('a', 'b'), tie('value'), {
+          maxKeys: 2,
+          noNullPrototype: true,
+        }),
+      ),
+    })).value
+    fc.assert(
+      fc.property(few, few, (one, other) => {
+        expect(primitive(one) === primitive(other)).toBe(isDeepStrictEqual(one, other))
+      }),
+      { ...runs, numRuns: runs.numRuns * 20 },
+    )
+  })
+})

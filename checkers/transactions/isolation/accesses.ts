@@ -1,0 +1,60 @@
+/** What a transaction did with each key, for checkers that know what their transactions look like. */
+import { FAIL, OK } from '../../core/history/history.ts'
+import { READ, type Transactions } from './columns.ts'
+import { formatKey, operation } from './describe.ts'
+
+export interface Accesses {
+  /** Its number. */
+  readonly one: number
+  /** The micro-operation that first read each key before the transaction wrote it; none where nobody knows what it read. */
+  readonly reads: ReadonlyMap<number, number>
+  /** The micro-operation that last wrote each key. */
+  readonly writes: ReadonlyMap<number, number>
+}
+
+/** All transactions in the order of their invocations. */
+export function* accesses(transactions: Transactions): Iterable<Accesses> {
+  const { size, first, end, kind, key, outcome } = transactions
+  for (let one = 0; one < size; one++) {
+    const reads = new Map<number, number>()
+    const writes = new Map<number, number>()
+    for (let at = first[one]!; at < end[one]!; at++)
+      if (kind[at] !== READ) writes.set(key[at]!, at)
+      else if (outcome[one] === OK && !writes.has(key[at]!) && !reads.has(key[at]!))
+        reads.set(key[at]!, at)
+    yield { one, reads, writes }
+  }
+}
+
+/** Why nothing in the history can be wrong, where no transaction read anything that is known. O(micro-operations) */
+export const unread = ({ size, first, end, kind, outcome }: Transactions): string | undefined => {
+  for (let one = 0; one < size; one++)
+    if (outcome[one] === OK && kind.subarray(first[one], end[one]).includes(READ)) return undefined
+  return 'no read completed'
+}
+
+/** Who wrote each key, where every key is written once at most. */
+export interface Once {
+  /** The transaction that wrote each key, if it did not fail. */
+  readonly writer: ReadonlyMap<number, number>
+  /** Why nothing can be said, where a key was written by more than one. */
+  readonly doubt: string | undefined
+}
+
+/** O(micro-operations) */
+export const writtenOnce = (transactions: Transactions): Once => {
+  const writer = new Map<number, number>()
+  let doubt: string | undefined
+  for (const { one, writes } of accesses(transactions)) {
+    if (transactions.outcome[one] === FAIL) continue
+    for (const key of writes.keys()) {
+      const other = writer.get(key)
+      if (other !== undefined)
+        doubt ??=
+          `${operation(transactions, other)} and ${operation(transactions, one)} both write ` +
+          `${formatKey(transactions, key)}: expected every key once at most`
+      writer.set(key, one)
+    }
+  }
+  return { writer, doubt }
+}

@@ -1,0 +1,129 @@
+/** Every level of isolation against its definition, on small random histories, and what its violations show. */
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
+import { type EventInput, History } from '../../core/history/history.ts'
+import { isolationLevels, weakerThan } from '../../shared/isolation-lattice.ts'
+import { only } from '../../testing/histories.ts'
+import { transactionalHistories } from '../../testing/isolation-histories.ts'
+import { type Given, type Initial, type Kind, keeps } from '../../testing/isolation-oracle.ts'
+import { listAppend } from '../list-append.ts'
+import { rwRegister } from '../rw-register.ts'
+import type { DataType } from './initial.ts'
+
+const numRuns = Number(process.env.SCHISM_RUNS ?? 150)
+const seed = Number(process.env.SCHISM_SEED ?? 20261218)
+
+const checkers: Readonly<Record<DataType, (level: string, initial?: Initial) => Checker>> = {
+  'list-append': (level, initials = {}) => listAppend(level, { initials }),
+  'rw-register': (level, initials = {}) => rwRegister(level, [], { initials }),
+}
+const types = Object.keys(checkers) as DataType[]
+
+const levels: Readonly<Record<string, readonly [Kind, Given]>> = {
+  'read-committed': ['read-committed', 'nothing'],
+  'strong-session-read-committed': ['read-committed', 'session'],
+  'strong-read-committed': ['read-committed', 'realtime'],
+  'monotonic-atomic-view': ['monotonic-atomic-view', 'nothing'],
+  'strong-session-monotonic-atomic-view': ['monotonic-atomic-view', 'session'],
+  'read-atomic': ['read-atomic', 'nothing'],
+  'strong-session-read-atomic': ['read-atomic', 'session'],
+  'causal-cerone': ['causal', 'nothing'],
+  causal: ['causal', 'session'],
+  prefix: ['prefix', 'nothing'],
+  'parallel-snapshot-isolation': ['parallel-snapshot-isolation', 'nothing'],
+  'snapshot-isolation': ['snapshot-isolation', 'nothing'],
+  serializable: ['serializable', 'nothing'],
+  'strong-session-snapshot-isolation': ['snapshot-isolation', 'session'],
+  'strong-session-serializable': ['serializable', 'session'],
+  'strong-snapshot-isolation': ['snapshot-isolation', 'realtime'],
+  'strict-serializable': ['serializable', 'realtime'],
+}
+const names = Object.keys(levels)
+
+/** The levels that do not hold. */
+const broken = ({ stats = {} }: Verdict): ReadonlySet<string> =>
+  new Set(`${stats.not}, ${stats.alsoNot}`.split(', '))
+
+type Step = readonly [f: string, key: string, value: unknown]
+
+/** The same history of keys that begin with something: most of what was read holds it. */
+const begunWith = (history: History, initial: Initial): History =>
+  History.from(
+    [...history].map(({ process, type, f, value }, at): EventInput => {
+      const seen = (value as readonly Step[]).map(([kind, key, read], place): Step => {
+        const begin = initial[key]
+        if (type !== 'ok' || kind !== 'r' || begin === undefined || (at + place) % 19 === 0)
+          return [kind, key, read]
+        return [
+          kind,
+          key,
+          Array.isArray(begin) ? [...begin, ...(read as unknown[])] : (read ?? begin),
+        ]
+      })
+      return { process, type, f, value: seen }
+    }),
+  )
+
+describe.each(types)('%s', (type) => {
+  const initials = fc.constantFrom<Initial>(
+    {},
+    type === 'list-append' ? { x: [91, 92], y: [93] } : { x: 91, y: 92 },
+  )
+
+  test('a level holds exactly when its definition allows the history', () => {
+    fc.assert(
+      fc.property(
+        transactionalHistories(type, 5),
+        initials,
+        fc.constantFrom(...names),
+        (drawn, initial, asked) => {
+          const history = begunWith(drawn, initial)
+          const verdict = checkers[type](asked, initial)(history, unlimited)
+          const found = broken(verdict)
+          const differs = Object.entries(levels).filter(
+            ([, [kind, given]], at) =>
+              // The definitions are slow: of each history some levels are compared.
+              (at + history.length) % 3 === 0 &&
+              found.has(names[at]!) === keeps(history, { kind, given }, initial),
+          )
+          expect(differs).toEqual([])
+          // Where nothing was read every level holds, and nothing was judged.
+          const isVacuous = verdict.valid === 'unknown' && verdict.code === 'vacuous'
+          expect(isVacuous || verdict.valid).toBe(!found.has(asked))
+        },
+      ),
+      { numRuns, seed },
+    )
+  })
+
+  test('shows what breaks the level on its own, and no transaction that it does not need', () => {
+    fc.assert(
+      fc.property(transactionalHistories(type, 6), fc.constantFrom(...names), (history, level) => {
+        const verdict = checkers[type](level)(history, unlimited)
+        if (verdict.valid !== false) return
+        for (const { type: name, ops } of verdict.anomalies) {
+          // What nobody wrote, or a failed transaction, is seen by a single read.
+          if (!/^(G0|G1c|G2|G-|observed|fractured|causality|long)/.test(name)) continue
+          const [kind, given] = levels[level]!
+          expect(keeps(only(history, ops), { kind, given })).toBe(false)
+        }
+      }),
+      { numRuns, seed },
+    )
+  })
+})
+
+test('what keeps a level keeps all that it implies, and is never unknown there', () => {
+  fc.assert(
+    fc.property(fc.constantFrom(...types), fc.nat(), (type, pick) => {
+      const [history] = fc.sample(transactionalHistories(type, 7), { seed: pick, numRuns: 1 })
+      const valid = (level: string) => checkers[type](level)(history!, unlimited).valid
+      for (const level of isolationLevels)
+        if (valid(level) === true)
+          for (const weaker of weakerThan(level))
+            expect([weaker, valid(weaker)]).toEqual([weaker, true])
+    }),
+    { numRuns: Math.ceil(numRuns / 10), seed },
+  )
+})

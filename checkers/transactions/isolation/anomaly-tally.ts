@@ -1,0 +1,28 @@
+/** Anomalies by type: all are counted, the first few of each type are described. */
+import type { Anomaly } from '../../core/checker.ts'
+
+const SHOWN = 10
+
+export class Tally {
+  readonly anomalies: Anomaly[] = []
+  private readonly counts = new Map<string, number>()
+
+  add(type: string, tell: () => Omit<Anomaly, 'type'>): void {
+    if (this.wants(type)) this.anomalies.push({ type, ...tell() })
+    this.counts.set(type, this.of(type) + 1)
+  }
+
+  /** Whether the next anomaly of a type will be described. */
+  wants(type: string): boolean {
+    return this.of(type) < SHOWN
+  }
+
+  of(type: string): number {
+    return this.counts.get(type) ?? 0
+  }
+
+  /** The types found, in the order in which they were, with how many there are of each. */
+  get found(): ReadonlyMap<string, number> {
+    return this.counts
+  }
+}

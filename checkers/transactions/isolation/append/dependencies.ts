@@ -1,0 +1,65 @@
+/**
+ * The dependencies between transactions over lists: each element was appended behind the one before it (ww), a
+ * read saw the append of its last element (wr) and missed the next one (rw). Reads of transactions with unknown
+ * outcome do not count.
+ */
+import { FAIL, NONE } from '../../../core/history/history.ts'
+import { Edges } from '../../../shared/graph.ts'
+import type { Meter } from '../../../shared/limits.ts'
+import { RW, WR, WW } from '../../../shared/relations.ts'
+import { cross } from '../ranges.ts'
+import {
+  eachAppend,
+  eachRead,
+  isUnread,
+  itemBehind,
+  lastElement,
+  type Versions,
+} from './versions.ts'
+
+/** O(micro-operations + elements) @throws OutOfLimits */
+export const dependenciesOf = (versions: Versions, meter: Meter): Edges => {
+  const { transactions, writers, begin, following, end, ambiguous, item } = versions
+  const { keys, key, owner, outcome } = transactions
+  const edges = new Edges(transactions.size)
+  // For each key with appends that were never read, their transactions, and those that saw all others.
+  const unread = new Map<number, { readonly by: Set<number>; readonly readers: Set<number> }>()
+  eachAppend(transactions, (append, writer) => {
+    if (!isUnread(versions, append) || outcome[writer] === FAIL) return
+    const known = unread.get(key[append]!) ?? { by: new Set(), readers: new Set() }
+    unread.set(key[append]!, known)
+    known.by.add(writer)
+  })
+  for (let list = 0; list < keys; list++) {
+    let before = NONE
+    for (let at = begin[list]!; at < end[list]!; at++) {
+      const append = following[at]!
+      if (append === NONE) break
+      if (append === before) continue
+      if (before !== NONE) edges.add(owner[before]!, owner[append]!, WW)
+      before = append
+    }
+    if (before === NONE) continue
+    for (const writer of unread.get(list)?.by ?? []) edges.add(owner[before]!, writer, WW)
+  }
+  eachRead(transactions, (read, reader, length) => {
+    meter.step()
+    const list = key[read]!
+    const next = itemBehind(versions, read, length)
+    if (length > 0) {
+      const known = next === NONE ? NONE : following[next - 1]!
+      const append =
+        known !== NONE && item[known] === next - 1
+          ? known
+          : writers.of(list, lastElement(transactions, read, length))
+      if (append !== NONE && ambiguous[append] === 0 && outcome[owner[append]!] !== FAIL)
+        edges.add(owner[append]!, reader, WR)
+    }
+    if (next === NONE) return
+    const after = next < end[list]! ? following[next]! : NONE
+    if (after !== NONE) edges.add(reader, owner[after]!, RW)
+    else unread.get(list)?.readers.add(reader)
+  })
+  for (const { readers, by } of unread.values()) cross(edges, [...readers], [...by], RW)
+  return edges
+}

@@ -1,0 +1,93 @@
+/** Why one transaction over lists comes before another one, in words, with the reads that show it. */
+import { NONE } from '../../../core/history/history.ts'
+import { RW, WR } from '../../../shared/relations.ts'
+import { APPEND, ofKind, READ, readCodes } from '../columns.ts'
+import type { Reason } from '../cycles.ts'
+import { formatKey, formatList, formatRead, formatValue } from '../describe.ts'
+import type { Step } from '../paths.ts'
+import { isUnread, itemBehind, lastElement, type Versions } from './versions.ts'
+
+/** The reason of a dependency. */
+export const reasonOf = (versions: Versions, step: Step): Reason | undefined => {
+  if (step.relation === WR) return seen(versions, step)
+  return step.relation === RW ? unseen(versions, step) : behind(versions, step)
+}
+
+const seen = (versions: Versions, { from, to }: Step): Reason | undefined => {
+  const { transactions, writers } = versions
+  for (const read of ofKind(transactions, to, READ)) {
+    const { length } = readCodes(transactions, read)
+    if (length === 0) continue
+    const key = transactions.key[read]!
+    const append = writers.of(key, lastElement(transactions, read, length))
+    if (append === NONE || transactions.owner[append] !== from) continue
+    const value = formatValue(transactions, transactions.value[append]!)
+    const [name, list] = [formatKey(transactions, key), formatRead(transactions, read)]
+    return {
+      witnesses: [],
+      why: (one, other) => `${other}'s read of ${name} = ${list} saw ${one}'s append of ${value}`,
+    }
+  }
+  return undefined
+}
+
+const unseen = (versions: Versions, { from, to }: Step): Reason | undefined => {
+  const { transactions, following, end } = versions
+  for (const read of ofKind(transactions, from, READ)) {
+    const key = transactions.key[read]!
+    const next = itemBehind(versions, read, readCodes(transactions, read).length)
+    if (next === NONE) continue
+    const after = next < end[key]! ? following[next]! : NONE
+    for (const append of ofKind(transactions, to, APPEND)) {
+      if (transactions.key[append] !== key) continue
+      if (after === NONE ? !isUnread(versions, append) : append !== after) continue
+      const value = formatValue(transactions, transactions.value[append]!)
+      const list = formatList(transactions, readCodes(transactions, read))
+      const isSeen = versions.item[append] !== NONE
+      const place = isSeen ? '' : ', which no read saw'
+      return {
+        witnesses: isSeen ? longestReader(versions, key) : [],
+        why: (one, other) =>
+          `${one}'s read of ${formatKey(transactions, key)} = ${list} did not see ${other}'s append of ${value}${place}`,
+      }
+    }
+  }
+  return undefined
+}
+
+const behind = (versions: Versions, { from, to }: Step): Reason | undefined => {
+  const { transactions, item, begin } = versions
+  for (const append of ofKind(transactions, to, APPEND)) {
+    const key = transactions.key[append]!
+    if (item[append] === NONE && !isUnread(versions, append)) continue
+    const before = appendBefore(versions, append)
+    if (before === NONE || transactions.owner[before] !== from) continue
+    const [first, second] = [before, append].map((at) =>
+      formatValue(transactions, transactions.value[at]!),
+    )
+    const shown = transactions.names.lists.items.subarray(begin[key]!, item[append]! + 1)
+    const place =
+      item[append] === NONE
+        ? ', which no read saw'
+        : `, as ${formatList(transactions, shown)} shows`
+    return {
+      witnesses: longestReader(versions, key),
+      why: (one, other) =>
+        `${other} appended ${second} to ${formatKey(transactions, key)} behind ${one}'s append of ${first}${place}`,
+    }
+  }
+  return undefined
+}
+
+/** The append whose element stands before that of another one, of what may have happened. */
+const appendBefore = (versions: Versions, append: number): number => {
+  const { transactions, item, begin, end, following } = versions
+  const key = transactions.key[append]!
+  const from = item[append] === NONE ? end[key]! : item[append]!
+  for (let at = from - 1; at >= begin[key]!; at--)
+    if (following[at] !== NONE && item[following[at]!] === at) return following[at]!
+  return NONE
+}
+
+const longestReader = ({ transactions, longest }: Versions, key: number): readonly number[] =>
+  longest[key] === NONE ? [] : [transactions.owner[longest[key]!]!]

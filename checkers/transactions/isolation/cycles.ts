@@ -1,0 +1,120 @@
+/**
+ * Finds the components of transactions that have cycles, and reports the shortest cycle of each class with the
+ * reason for every edge. Other code proves each cycle from the transactions alone before it is reported.
+ */
+import type { Anomaly } from '../../core/checker.ts'
+import { cyclicComponents } from '../../shared/components.ts'
+import { bytesOfDigraph, digraph, type Edges, isAcyclic } from '../../shared/graph.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { PROCESS, REALTIME, relationName } from '../../shared/relations.ts'
+import type { Tally } from './anomaly-tally.ts'
+import { type Cycle, classesOf } from './classes.ts'
+import { indexOf, type Transactions } from './columns.ts'
+import { indexesOf } from './describe.ts'
+import { addProcessOrder, addRealtimeOrder } from './orders.ts'
+import type { Step } from './paths.ts'
+import { proved } from './verify-cycle.ts'
+
+/** Steps of a long cycle that are told in words. */
+const [FIRST, LAST] = [8, 3]
+
+/** Why one transaction comes before another one. */
+export interface Reason {
+  /** In words, given what the two are called. */
+  readonly why: (from: string, to: string) => string
+  /** Transactions whose reads show it, beside these two. */
+  readonly witnesses: readonly number[]
+}
+
+/** How the dependencies of a data type are explained and proved; the orders of processes and time are here. */
+export interface Theory {
+  readonly reason: (step: Step) => Reason | undefined
+  /** Whether the transactions alone, with the witnesses, prove the dependency. */
+  readonly proves: (step: Step, witnesses: readonly number[]) => boolean
+}
+
+/**
+ * Tells all classes of cycles. O(transactions + edges) but for what the cycles cost.
+ * @returns the transactions of each strongly connected component @throws OutOfLimits
+ */
+export const findCycles = (
+  transactions: Transactions,
+  edges: Edges,
+  theory: Theory,
+  tally: Tally,
+  meter: Meter,
+): readonly (readonly number[])[] => {
+  addRealtimeOrder(transactions, edges)
+  meter.hold(edges.bytes + transactions.history.length * 4)
+  const graph = digraph(edges)
+  meter.hold(bytesOfDigraph(graph) + graph.size * 32)
+  // Real time implies the order of processes, which only tells the classes of cycles apart.
+  if (isAcyclic(graph)) return []
+  addProcessOrder(transactions, edges)
+  const all = cyclicComponents(digraph(edges)).toSorted((a, b) => a.nodes.length - b.nodes.length)
+  for (const { nodes, graph: component } of all) {
+    meter.poll()
+    for (const { type, steps } of classesOf(component(), (one) => tally.wants(one))) {
+      const cycle = {
+        type,
+        steps: steps.map((step) => ({ ...step, from: nodes[step.from]!, to: nodes[step.to]! })),
+      }
+      tally.add(type, () => describeCycle(transactions, cycle, theory))
+    }
+  }
+  return all.map(({ nodes }) => [...nodes].filter((one) => one < transactions.size))
+}
+
+const describeCycle = (
+  transactions: Transactions,
+  { type, steps }: Cycle,
+  theory: Theory,
+): Omit<Anomaly, 'type'> => {
+  const reasons = steps.map((step): Reason => {
+    const { from, to, relation } = step
+    if (relation === PROCESS || relation === REALTIME) return inOrder(transactions, step)
+    const reason = theory.reason(step)
+    if (reason !== undefined) return reason
+    throw new Error(`no reason for relation ${relation} from ${from} to ${to}`)
+  })
+  const witnesses = reasons.flatMap((reason) => reason.witnesses)
+  proved(transactions, type, steps, (step) => theory.proves(step, witnesses))
+  const names = new Map(steps.map(({ from }, place) => [from, `T${place + 1}`]))
+  const name = (one: number): string => names.get(one)!
+  const whys = steps.map(({ from, to }, place) => reasons[place]!.why(name(from), name(to)))
+  const lines = steps.map(
+    ({ from, to }, place) => `${name(from)} < ${name(to)}, because ${whys[place]}`,
+  )
+  const called = [...names].map(
+    ([one, short]) => `${short} is operation ${indexOf(transactions, one)}`,
+  )
+  return {
+    summary: `${shortened(lines, 0).join('; ')}: a contradiction (${shortened(called, 1).join(', ')})`,
+    ops: indexesOf(transactions, [...names.keys(), ...witnesses]),
+    edges: steps.map(({ from, to, relation }, place) => ({
+      from: indexOf(transactions, from),
+      to: indexOf(transactions, to),
+      relation: relationName(relation),
+      why: whys[place]!,
+    })),
+  }
+}
+
+/** The first and the last of very many steps, or of what they speak of; the edges hold all. @param more at the beginning */
+const shortened = (all: readonly string[], more: number): readonly string[] => {
+  const [first, last] = [all.slice(0, FIRST + more), all.slice(-LAST)]
+  const between = all.length - first.length - last.length
+  return between <= FIRST ? all : [...first, `… ${between} more …`, ...last]
+}
+
+const inOrder = (
+  { process, history, completed, invoked }: Transactions,
+  { from, to, relation }: Step,
+): Reason => ({
+  witnesses: [],
+  why: (one, other) =>
+    relation === PROCESS
+      ? `process ${process[from]} performed ${one} before ${other}`
+      : `${one} had ended (${history.moment(completed[from]!)}) before ${other} began ` +
+        `(${history.moment(invoked[to]!)})`,
+})

@@ -1,0 +1,120 @@
+/** Jepsen's workloads in their own form: a valid history and a violation each. */
+import { describe, expect, test } from 'vitest'
+import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
+import { lines } from '../../testing/histories.ts'
+import { causalReverse } from '../causal-reverse.ts'
+import { dirtyReads } from '../dirty-read.ts'
+import { longFork } from '../long-fork.ts'
+import { monotonic } from '../monotonic/index.ts'
+
+/** Operations one after another: `PROCESS F[@KEY] ASKED -> FOUND`, or `-> !fail`. */
+const judge = (check: Checker, ...operations: readonly string[]): Verdict =>
+  check(
+    lines(
+      ...operations.flatMap((text) => {
+        const [, process, f, asked, found] = /^(\d+) (\S+) (.*) -> (.*)$/.exec(text)!
+        const end = found === '!fail' ? `fail ${f} ${asked} !aborted` : `ok ${f} ${found}`
+        return [`${process} invoke ${f} ${asked}`, `${process} ${end}`]
+      }),
+    ),
+    unlimited,
+  )
+const types = (verdict: Verdict): readonly string[] =>
+  verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []
+
+describe('causal-reverse: writes add rows, reads list them', () => {
+  const writes = ['0 write 61 -> 61', '1 write 62 -> 62']
+
+  test('whoever sees the later one sees the earlier one', () => {
+    expect(judge(causalReverse, ...writes, '2 read null -> [61,62]').valid).toBe(true)
+    expect(judge(causalReverse, ...writes, '2 read null -> [61]').valid).toBe(true)
+    const verdict = judge(causalReverse, ...writes, '2 read null -> [62]')
+    expect(verdict).toMatchObject({ valid: false, anomalies: [{ ops: [0, 2, 4] }] })
+  })
+
+  test('each key is judged by itself', () => {
+    const keyed = ['0 write@1 61 -> 61', '1 write@2 62 -> 62', '2 read@2 null -> [62]']
+    expect(judge(causalReverse, ...keyed).valid).toBe(true)
+    expect(
+      judge(causalReverse, ...keyed, '3 write@2 63 -> 63', '2 read@2 null -> [63]').valid,
+    ).toBe(false)
+  })
+})
+
+describe('dirty-read: writes set all rows, reads list their values', () => {
+  const writes = ['0 write 1 -> 1', '1 write 2 -> !fail']
+
+  test('nobody sees what failed, or half of a write', () => {
+    const read = (rows: string) =>
+      judge(dirtyReads, ...writes, '0 write 3 -> 3', `2 read null -> ${rows}`)
+    expect(read('[1,1,1]').valid).toBe(true)
+    expect(types(read('[2,2,2]'))).toEqual(['dirty-read'])
+    expect(types(read('[3,1,1]'))).toEqual(['inconsistent-read'])
+  })
+})
+
+test('long-fork: reads and writes are transactions by other names', () => {
+  const writes = ['0 write [["w",0,1]] -> [["w",0,1]]', '1 write [["w",1,1]] -> [["w",1,1]]']
+  const read = (process: number, x: number | null, y: number | null) =>
+    `${process} read [["r",0,null],["r",1,null]] -> [["r",0,${x}],["r",1,${y}]]`
+  expect(judge(longFork, ...writes, read(2, 1, null), read(3, 1, 1)).valid).toBe(true)
+  expect(types(judge(longFork, ...writes, read(2, 1, null), read(3, null, 1)))).toEqual([
+    'long-fork',
+  ])
+})
+
+describe('monotonic', () => {
+  test('numbers by key only grow', () => {
+    const read = (process: number, x: number | null, y: number | null) =>
+      `${process} read {"0":null,"1":null} -> {"0":${x},"1":${y}}`
+    const inc = '0 inc 0 -> {"0":1}'
+    expect(judge(monotonic, inc, read(1, 1, null), read(1, 2, 0)).valid).toBe(true)
+    expect(types(judge(monotonic, inc, read(0, 0, 1)))).toEqual(['non-monotonic-read'])
+    expect(types(judge(monotonic, inc, read(1, 1, 2), read(2, 2, 1)))).toEqual(['cyclic-reads'])
+  })
+
+  test('a number with its timestamp only grows', () => {
+    const inc = '0 inc null -> ["2018-12-05T22:15:09",2]'
+    expect(judge(monotonic, inc, '0 read null -> ["2018-12-05T22:15:10",2]').valid).toBe(true)
+    expect(judge(monotonic, inc, '0 read null -> ["2018-12-05T22:15:10",1]').valid).toBe(false)
+  })
+
+  test('rows hold numbers and timestamps of any length', () => {
+    const judged = (...rows: readonly (readonly [val: unknown, sts: string])[]) =>
+      types(
+        judge(
+          monotonic,
+          '0 add null -> null',
+          `1 read null -> ${JSON.stringify(rows.map(([val, sts]) => ({ val, sts })))}`,
+        ),
+      )
+    expect(
+      judged([1, '1536169571283493000.0000000009'], [2, '1536169571283493000.000000001']),
+    ).toEqual([])
+    expect(judged(['9007199254740993', '1'], ['9007199254740992', '2'])).toEqual(['reordered'])
+  })
+
+  test('a list is no number with its timestamp, however long it is', () => {
+    for (const [longer, shorter] of [
+      ['[1,2,3,4]', '[1,2]'],
+      ['[1,2]', '[1]'],
+      ['[2,1]', '[3,1]'],
+    ])
+      expect(
+        judge(monotonic, `0 read null -> ${longer}`, `0 read null -> ${shorter}`),
+      ).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('expected numbers by') })
+  })
+
+  test('rows are in the order of their timestamps, all of them and once', () => {
+    const add = (val: number) => `0 add null -> {"val":${val},"sts":"10${val}"}`
+    const read = (...rows: readonly (readonly [number, string])[]) =>
+      `1 read null -> ${JSON.stringify(rows.map(([val, sts]) => ({ val, sts })))}`
+    const both = [add(1), add(2)]
+    expect(judge(monotonic, ...both, read([1, '101'], [2, '102'])).valid).toBe(true)
+    expect(types(judge(monotonic, ...both, read([2, '99'], [1, '101'])))).toEqual(['reordered'])
+    expect(types(judge(monotonic, ...both, read([1, '101'])))).toEqual(['lost'])
+    expect(types(judge(monotonic, ...both, read([1, '1'], [2, '2'], [2, '3'])))).toEqual([
+      'duplicated',
+    ])
+  })
+})

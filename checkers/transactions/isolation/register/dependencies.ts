@@ -1,0 +1,82 @@
+/**
+ * The dependencies between transactions over registers: a read follows its writer (wr). If a version comes before
+ * another one, its writer (ww) and its readers (rw) come before the writer of the other one.
+ */
+import { NONE } from '../../../core/history/history.ts'
+import { Edges } from '../../../shared/graph.ts'
+import type { Meter } from '../../../shared/limits.ts'
+import { RW, WR, WW } from '../../../shared/relations.ts'
+import { READ } from '../columns.ts'
+import { cross, Ranges } from '../ranges.ts'
+import type { Order } from './order.ts'
+import { readsOf } from './shown-versions.ts'
+import { writerOf } from './versions.ts'
+
+/** O(n log n) @throws OutOfLimits */
+export const dependenciesOf = (order: Order, meter: Meter): Edges => {
+  const { versions, shown, pairs } = order
+  const { transactions, version } = versions
+  const { kind, owner } = transactions
+  const edges = new Edges(transactions.size)
+  for (let at = 0; at < version.length; at++) {
+    if (version[at] === NONE || kind[at] !== READ) continue
+    const writer = writerOf(versions, version[at]!)
+    if (writer !== NONE) edges.add(writer, owner[at]!, WR)
+  }
+  meter.poll()
+  /** Those who read a version, before all of some writers. */
+  const readBefore = (one: number, writers: readonly number[]): void =>
+    cross(
+      edges,
+      Array.from(readsOf(shown, one), (read) => owner[read]!),
+      writers,
+      RW,
+    )
+  // The initial state of a register comes before all others.
+  for (let key = 0; key < transactions.keys; key++) {
+    const [first, ...others] = shown.all.subarray(shown.start[key]!, shown.start[key + 1]!)
+    if (first === undefined || first < owner.length) continue
+    const writers = others.map((one) => writerOf(versions, one))
+    readBefore(
+      first,
+      writers.filter((writer) => writer !== NONE),
+    )
+  }
+  const after = new Map<number, Set<number>>()
+  for (const [one, other] of pairs) {
+    const writer = writerOf(versions, other)
+    if (writer === NONE) continue
+    const known = after.get(one)
+    if (known === undefined) after.set(one, new Set([writer]))
+    else known.add(writer)
+  }
+  for (const [one, writers] of after) {
+    const writer = writerOf(versions, one)
+    if (writer !== NONE) for (const target of writers) edges.add(writer, target, WW)
+    readBefore(one, [...writers])
+  }
+  meter.poll()
+  addTime(order, edges)
+  return edges
+}
+
+/** From those who wrote or read a version to the writers of all that come after it in real time. */
+const addTime = ({ versions, shown, zones, timed }: Order, edges: Edges): void => {
+  if (zones === undefined) return
+  const { owner, keys } = versions.transactions
+  const found = zones.found((one) => writerOf(versions, one) !== NONE)
+  for (let key = 0; key < keys; key++) {
+    if (!timed(key)) continue
+    const targets = found.of(key).map((one) => writerOf(versions, one))
+    const ranges = new Ranges(edges, targets)
+    zones.eachLeft(shown, key, found, (one, low) => {
+      const own = found.placesOf(one)
+      const writer = writerOf(versions, one)
+      if (writer !== NONE) ranges.linkWithout(writer, WW, low, own)
+      for (const read of readsOf(shown, one)) {
+        const without = [...own, ...found.placesOf(shown.update[read]!)].sort((a, b) => a - b)
+        ranges.linkWithout(owner[read]!, RW, low, without)
+      }
+    })
+  }
+}

@@ -1,0 +1,206 @@
+/**
+ * What the weak levels are judged by: which transactions happened, their sessions, whose version each read saw,
+ * and the keys that each one wrote. A transaction of unknown outcome happened if another one saw what it wrote.
+ */
+import { FAIL, OK } from '../../../core/history/history.ts'
+import { NONE } from '../../../core/history/typed-arrays.ts'
+import type { Meter } from '../../../shared/limits.ts'
+import { binarySearch } from '../../../shared/sorting.ts'
+import {
+  INITIAL,
+  type SessionHistory,
+  sessionsBy,
+} from '../../../weak-consistency/causality/session-history.ts'
+import { initialElements, READ, SCALAR, type Transactions, WRITE } from '../columns.ts'
+import type { Writers } from '../writers.ts'
+
+/** Up to so many writes of a transaction are looked through one by one. */
+const FEW = 8
+
+export interface Dependencies extends SessionHistory {
+  readonly transactions: Transactions
+  /** How long the longest list is that was read of each spine. */
+  readonly observed: Int32Array
+  /** The first writes of values that were written several times: nobody can tell which one a read saw. */
+  readonly ambiguous: ReadonlySet<number>
+}
+
+/**
+ * Reads of what nobody wrote, or a failed transaction, and of a transaction's own writes are left out: they are anomalies of
+ * their own, or none. O(micro-operations)
+ */
+export const dependenciesOf = (
+  transactions: Transactions,
+  writers: Writers,
+  { sessions }: Pick<Level, 'sessions'>,
+): Dependencies => {
+  const reading = new Reading(transactions, writers)
+  const own = sessions ? transactions.process : Int32Array.from(transactions.process.keys())
+  return reading.dependencies(own)
+}
+
+/** Whether a transaction wrote a key. O(log its writes) */
+export const writesTo = (
+  { transactions, firstWrite, write }: Dependencies,
+  one: number,
+  key: number,
+): boolean => {
+  const [low, high] = [firstWrite[one]!, firstWrite[one + 1]!]
+  if (high - low <= FEW) {
+    for (let at = low; at < high; at++) if (transactions.key[write[at]!] === key) return true
+    return false
+  }
+  const found = binarySearch(low, high, (at) => transactions.key[write[at]!]! >= key)
+  return found < high && transactions.key[write[found]!] === key
+}
+
+/** Calls a function with each transaction that read from others twice or more, and the range of these reads. @throws OutOfLimits */
+export const eachReader = (
+  { transactions, firstRead }: Dependencies,
+  meter: Meter,
+  visit: (one: number, from: number, end: number) => void,
+): void => {
+  for (let one = 0; one < transactions.size; one++) {
+    meter.step()
+    const [from, end] = [firstRead[one]!, firstRead[one + 1]!]
+    if (end - from >= 2) visit(one, from, end)
+  }
+}
+
+/** Bytes that the columns hold. */
+export const bytesOfDependencies = ({ happened, read, write }: Dependencies): number =>
+  happened.length * 21 + read.length * 8 + write.length * 4
+
+class Reading {
+  private readonly happened: Uint8Array
+  /** The transaction that was last to write each key, plus 1, while they are read one after another. */
+  private readonly wrote: Int32Array
+  private readonly observed: Int32Array
+  private readonly ambiguous: ReadonlySet<number>
+
+  constructor(
+    private readonly transactions: Transactions,
+    private readonly writers: Writers,
+  ) {
+    const { size, outcome, keys, key, value, names } = transactions
+    this.happened = new Uint8Array(size)
+    for (let one = 0; one < size; one++) if (outcome[one] === OK) this.happened[one] = 1
+    this.wrote = new Int32Array(keys)
+    this.observed = new Int32Array(names.lists.size)
+    this.ambiguous = new Set(writers.duplicates.map((at) => writers.of(key[at]!, value[at]!)))
+  }
+
+  /** @param process in whose session each transaction stands */
+  dependencies(process: Int32Array): Dependencies {
+    const { transactions, happened, observed, ambiguous } = this
+    const reads = this.reads()
+    this.meetElements()
+    const writes = this.writes()
+    const known = { transactions, happened, observed, ambiguous }
+    return { ...known, ...sessionsBy(process, happened), ...reads, ...writes }
+  }
+
+  private reads(): Pick<Dependencies, 'firstRead' | 'read' | 'source'> {
+    const { size, first, end, kind, outcome } = this.transactions
+    const count = this.count(READ)
+    const firstRead = new Int32Array(size + 1)
+    const read = new Int32Array(count)
+    const source = new Int32Array(count)
+    let place = 0
+    for (let one = 0; one < size; one++) {
+      if (outcome[one] === OK)
+        for (let at = first[one]!; at < end[one]!; at++) {
+          const from = kind[at] === READ ? this.source(at, one) : NONE
+          if (from === NONE) continue
+          if (from !== INITIAL) this.happened[from] = 1
+          read[place] = at
+          source[place++] = from
+        }
+      firstRead[one + 1] = place
+    }
+    return { firstRead, read: read.subarray(0, place), source: source.subarray(0, place) }
+  }
+
+  /** How many micro-operations of transactions are reads, or none. */
+  private count(wanted: number): number {
+    const { kind, owner } = this.transactions
+    let count = 0
+    for (let at = 0; at < owner.length; at++)
+      if (owner[at] !== NONE && (kind[at] === READ) === (wanted === READ)) count++
+    return count
+  }
+
+  /** The other transaction whose version a read saw, or INITIAL; NONE where it is no version of another one. */
+  private source(at: number, reader: number): number {
+    const { key, value, length, beginning } = this.transactions
+    if (length[at] === SCALAR)
+      return value[at] === beginning.initial[key[at]!]!
+        ? INITIAL
+        : this.writer(key[at]!, value[at]!, reader)
+    const { start, items } = this.transactions.names.lists
+    const [spine, elements] = [value[at]!, length[at]!]
+    if (elements > this.observed[spine]!) this.observed[spine] = elements
+    const first = start.items[spine]!
+    // What the transaction appended itself stands behind the version of another one that it saw.
+    const own = first + initialElements(this.transactions, key[at]!).length
+    for (let last = first + elements - 1; last >= own; last--) {
+      const writer = this.writers.of(key[at]!, items[last]!)
+      if (writer === NONE || this.transactions.owner[writer] !== reader)
+        return this.writer(key[at]!, items[last]!, reader)
+    }
+    return INITIAL
+  }
+
+  private writer(key: number, value: number, reader: number): number {
+    const { owner, outcome } = this.transactions
+    const writer = this.writers.of(key, value)
+    if (writer === NONE || this.ambiguous.has(writer)) return NONE
+    const from = owner[writer]!
+    return from === reader || outcome[from] === FAIL ? NONE : from
+  }
+
+  /** Transactions of unknown outcome of which somebody saw an element, the last one of a list or one in front. */
+  private meetElements(): void {
+    const { names, owner, outcome } = this.transactions
+    const { items, start, key } = names.lists
+    for (let spine = 0; spine < this.observed.length; spine++)
+      for (let place = 0; place < this.observed[spine]!; place++) {
+        const writer = this.writers.of(key.items[spine]!, items[start.items[spine]! + place]!)
+        if (writer === NONE || this.ambiguous.has(writer)) continue
+        if (outcome[owner[writer]!] !== FAIL) this.happened[owner[writer]!] = 1
+      }
+  }
+
+  private writes(): Pick<Dependencies, 'firstWrite' | 'write'> {
+    const { size, first, end, kind, key } = this.transactions
+    const firstWrite = new Int32Array(size + 1)
+    const write = new Int32Array(this.count(WRITE))
+    let place = 0
+    for (let one = 0; one < size; one++) {
+      const from = place
+      if (this.happened[one] === 1)
+        for (let at = end[one]! - 1; at >= first[one]!; at--) {
+          if (kind[at] === READ || this.wrote[key[at]!] === one + 1) continue
+          this.wrote[key[at]!] = one + 1
+          write[place++] = at
+        }
+      if (place - from > FEW) write.subarray(from, place).sort((a, b) => key[a]! - key[b]!)
+      firstWrite[one + 1] = place
+    }
+    return { firstWrite, write: write.subarray(0, place) }
+  }
+}
+
+/** What a transaction has seen of others when it reads, by how much each level asks for. */
+export const views = ['read-committed', 'monotonic-atomic-view', 'read-atomic', 'causal'] as const
+
+/** A weak level. */
+export interface Level {
+  readonly view: (typeof views)[number]
+  /** Whether sessions count: a transaction follows, and has seen, those before it in its session. */
+  readonly sessions: boolean
+}
+
+/** Whether what keeps a level keeps another one. */
+export const implies = (level: Level, other: Level): boolean =>
+  views.indexOf(level.view) >= views.indexOf(other.view) && (level.sessions || !other.sessions)

@@ -1,0 +1,90 @@
+/**
+ * Finds the anomalies that break the weak levels, each named by the weakest level that it breaks. Causal
+ * consistency implies the others, so a history without anomalies is searched once.
+ */
+import type { Meter } from '../../../shared/limits.ts'
+import type { Tally } from '../anomaly-tally.ts'
+import type { Transactions } from '../columns.ts'
+import type { DataType } from '../initial.ts'
+import type { Level } from './dependencies.ts'
+import { describeProof } from './describe-proof.ts'
+import { proofOf } from './proof.ts'
+import { search } from './search.ts'
+
+const causal: Level = { view: 'causal', sessions: true }
+/** Exact, but not linear, because each transaction is a session: searched on request, and in short histories. */
+const causalAlone: Level = { view: 'causal', sessions: false }
+const atomicInSessions: Level = { view: 'read-atomic', sessions: true }
+/** The levels that are weaker than these. */
+const weaker: readonly Level[] = [
+  { view: 'read-committed', sessions: false },
+  { view: 'read-committed', sessions: true },
+  { view: 'monotonic-atomic-view', sessions: false },
+  { view: 'monotonic-atomic-view', sessions: true },
+  { view: 'read-atomic', sessions: false },
+]
+
+/** Transactions of a history that is short. */
+const SHORT = 1000
+
+/** The levels that are decided here, or broken by what is found here, by their names in the lattice. */
+const weakLevels: ReadonlySet<string> = new Set([
+  'causal',
+  'causal-cerone',
+  'prefix',
+  'strong-session-read-atomic',
+  'strong-session-monotonic-atomic-view',
+  'read-atomic',
+  'monotonic-atomic-view',
+])
+
+/** Whether the weak levels are to be decided where nothing else is wrong: in short histories, and when one is asked for. */
+export const isDue = ({ size }: Transactions, asked: string): boolean =>
+  size <= SHORT || weakLevels.has(asked)
+
+/**
+ * Puts what breaks the weak levels into the tally.
+ * @param asked the level that is asked for
+ * @throws OutOfLimits
+ */
+export const findWeak = (
+  transactions: Transactions,
+  type: DataType,
+  asked: string,
+  tally: Tally,
+  meter: Meter,
+): void => {
+  if (!breaks(causal, transactions, type, tally, meter)) return
+  findFractured(transactions, type, tally, meter)
+  const isAsked = ['causal-cerone', 'prefix'].includes(asked) || transactions.size <= SHORT
+  if (isAsked && tally.of('causality-violation') === 0)
+    breaks(causalAlone, transactions, type, tally, meter)
+}
+
+/** Puts what breaks the levels up to read atomic into the tally. @throws OutOfLimits */
+const findFractured = (
+  transactions: Transactions,
+  type: DataType,
+  tally: Tally,
+  meter: Meter,
+): void => {
+  if (!breaks(atomicInSessions, transactions, type, tally, meter)) return
+  for (const level of weaker) breaks(level, transactions, type, tally, meter)
+}
+
+/** Whether anything breaks the level. What breaks a weaker one as well is reported there. */
+const breaks = (
+  level: Level,
+  transactions: Transactions,
+  type: DataType,
+  tally: Tally,
+  meter: Meter,
+): boolean => {
+  const found = search(transactions, level, meter)
+  for (const finding of found.findings) {
+    const proof = proofOf(found, finding, type, level, meter)
+    const isSame = proof.level.sessions === level.sessions || level.view === 'causal'
+    if (proof.level.view === level.view && isSame) tally.add(proof.type, () => describeProof(proof))
+  }
+  return found.total > 0
+}

@@ -1,0 +1,69 @@
+/**
+ * Rows that each hold a number larger than all before and the timestamp of their transaction (Jepsen's `monotonic` of CockroachDB):
+ * in the last read, which lists them by timestamp, the numbers must grow (`reordered`), none be there twice (`duplicated`), and
+ * none be missing whose `add` was acknowledged before the read began (`lost`). O(rows log rows).
+ */
+import type { Anomaly, Verdict } from '../../core/checker.ts'
+import type { History, Operation } from '../../core/history/history.ts'
+import { makeVerdict } from '../../shared/define-checker.ts'
+import { compareNumbers, type Exact, parseExactNumber } from '../../shared/exact-numbers.ts'
+import { abbreviateList, pluralize } from '../../shared/format.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { rowsOf, strangeOperation } from '../isolation/plain.ts'
+
+interface Row {
+  readonly val: Exact
+  readonly sts: unknown
+}
+
+/** A value as a row, in a list; none where it is not one. */
+const rowIn = (value: unknown): readonly Row[] => {
+  if (typeof value !== 'object' || value === null) return []
+  const { val, sts } = value as { readonly [field in keyof Row]?: unknown }
+  const number = parseExactNumber(val)
+  return number === undefined ? [] : [{ val: number, sts }]
+}
+
+/** Whether operations add and read rows. */
+export const hasRows = ({ fs }: History): boolean => fs.includes('add')
+
+export const checkRows = (history: History, meter: Meter): Verdict => {
+  const adds: Operation[] = []
+  let last: Operation | undefined
+  for (const operation of history.operations()) {
+    meter.step()
+    const { f } = operation.invoke
+    if (f !== 'add' && f !== 'read') throw strangeOperation(operation, '"add" or "read"')
+    if (operation.outcome !== 'ok') continue
+    if (f === 'add') adds.push(operation)
+    else last = operation
+  }
+  if (last === undefined) return makeVerdict([], [], {}, 'no read completed')
+  const read = last
+  const rows = (rowsOf(read) ?? []).flatMap(rowIn).toSorted((a, b) => compareNumbers(a.sts, b.sts))
+  const numbers = new Set<Exact>()
+  const again = rows.filter(({ val }) => numbers.has(val) || !numbers.add(val))
+  const reordered = rows.filter(({ val }, at) => at > 0 && val < rows[at - 1]!.val)
+  const lost = adds
+    .filter(({ completion }) => completion!.index < read.invoke.index)
+    .flatMap(({ completion }) => rowIn(completion!.value))
+    .filter(({ val }) => !numbers.has(val))
+  const tell = (type: string, found: readonly Row[], words: string): Anomaly | undefined =>
+    found.length === 0
+      ? undefined
+      : {
+          type,
+          summary: `the last read (operation ${read.invoke.index}) ${words}: ${abbreviateList(found.map(({ val }) => String(val)))}`,
+          ops: [read.invoke.index],
+        }
+  return makeVerdict(
+    [
+      tell('reordered', reordered, 'shows numbers with a later timestamp than larger ones'),
+      tell('duplicated', again, 'shows numbers twice'),
+      tell('lost', lost, `lacks ${pluralize(lost.length, 'acknowledged number')}`),
+    ],
+    [],
+    { rows: rows.length, acknowledged: adds.length },
+    undefined,
+  )
+}

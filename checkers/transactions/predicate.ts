@@ -1,0 +1,128 @@
+/**
+ * Predicate reads (Adya's G2 with predicates; Jepsen's `adya.g2`). `insert` inserts a row for a key unless two
+ * tables already have one: two successful inserts for one key missed each other's row, which no serial order
+ * allows (`G2`). `scan` reads the rows of a key twice in one transaction: a difference is a `phantom`, which
+ * repeatable read in the SQL standard allows and snapshot isolation does not. A scan that finds the row of an
+ * insert that failed is an aborted read (`G1a`), which read committed forbids. Anomalies that the level allows
+ * are only counted. O(operations · rows).
+ */
+import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
+import { type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
+import { appendTo } from '../core/maps.ts'
+import { NotInModel, primitive, show } from '../core/model.ts'
+import { defineChecker, makeVerdict, unexpectedOperation } from '../shared/define-checker.ts'
+import { pluralize } from '../shared/format.ts'
+import { forbids } from '../shared/isolation-lattice.ts'
+
+const most = 10
+
+const describeSkew = (history: History, key: Key, positions: readonly number[]): Anomaly => {
+  const ops = positions.slice(0, 2).map((position) => history.columns.index[position]!)
+  const more = positions.length - ops.length
+  return {
+    type: 'G2',
+    summary:
+      `${ops.map((op) => `operation ${op}`).join(' and ')} each found no row of key ${key} and inserted one` +
+      `${more === 0 ? '' : ` (and ${more} more did)`}: whichever came first, the other one must have found its row`,
+    ops,
+  }
+}
+
+const phantomsIn = (history: History, position: number, completion: number): readonly Anomaly[] => {
+  const { value, index, process } = history.columns
+  const found = value.at(completion)
+  if (!isScan(found))
+    throw new NotInModel(
+      `operation ${index[completion]}: value ${JSON.stringify(found)}: expected two lists of rows`,
+    )
+  const [first, second] = [found[0].map(primitive), found[1].map(primitive)]
+  const added = second.filter((row) => !first.includes(row))
+  const gone = first.filter((row) => !second.includes(row))
+  if (added.length + gone.length === 0) return []
+  const change = added.length > 0 ? [added.map(show), 'new'] : [gone.map(show), 'gone']
+  return [
+    {
+      type: 'phantom',
+      summary:
+        `the scan of process ${process[position]} (operation ${index[position]}, ${history.moment(position)}) found ` +
+        `${pluralize(first.length, 'row')} at first and ${second.length} later: ${String(change[0])} ${change[1]}`,
+      ops: [index[position]!],
+    },
+  ]
+}
+
+const isScan = (value: unknown): value is readonly [readonly unknown[], readonly unknown[]] =>
+  Array.isArray(value) && value.length === 2 && value.every(Array.isArray)
+
+/** Scans that found a row although every insert of it failed. Expects that `phantomsIn` has accepted the scans. */
+const findAbortedReads = (history: History): readonly Anomaly[] => {
+  const operations = [...history.operations()]
+  const nameRow = (key: unknown, row: unknown): string => JSON.stringify([key, row])
+  const failed = new Map<string, number>()
+  const inserted = new Set<string>()
+  for (const { invoke, outcome } of operations) {
+    const row = (invoke.value as { readonly row?: unknown } | null)?.row
+    if (invoke.f !== 'insert' || row === undefined) continue
+    if (outcome === 'fail') failed.set(nameRow(invoke.key, row), invoke.index)
+    else inserted.add(nameRow(invoke.key, row))
+  }
+  return operations.flatMap(({ invoke, completion, outcome }) => {
+    if (invoke.f !== 'scan' || outcome !== 'ok') return []
+    return [...new Set((completion!.value as readonly unknown[][]).flat())].flatMap((row) => {
+      const name = nameRow(invoke.key, row)
+      const insert = failed.get(name)
+      if (insert === undefined || inserted.has(name)) return []
+      const summary =
+        `operation ${invoke.index} found row ${JSON.stringify(row)} of key ${invoke.key}, ` +
+        `but its insert, operation ${insert}, failed`
+      return [{ type: 'G1a', summary, ops: [insert, invoke.index].sort((a, b) => a - b) }]
+    })
+  })
+}
+
+export const predicateAt = (level: string): Checker =>
+  defineChecker('predicate', (history, meter) => {
+    const { type, process, partner, f, key, index } = history.columns
+    const inserts = new Map<Key, number[]>()
+    const phantoms: Anomaly[] = []
+    let scans = 0
+    for (let position = 0; position < history.length; position++) {
+      if (type[position] !== INVOKE || process[position] === NEMESIS) continue
+      meter.step()
+      const name = history.fs[f[position]!]!
+      if (name !== 'insert' && name !== 'scan')
+        throw unexpectedOperation(history, position, '"insert" or "scan"')
+      if (key[position] === NONE)
+        throw new NotInModel(`operation ${index[position]}: no key: expected that of the rows`)
+      const completion = partner[position]!
+      if (completion === NONE || type[completion] !== OK) continue
+      const own = history.keys[key[position]!]!
+      if (name === 'insert') {
+        appendTo(inserts, own, position)
+      } else {
+        scans++
+        phantoms.push(...phantomsIn(history, position, completion))
+      }
+    }
+    const skews = [...inserts].filter(([, positions]) => positions.length > 1)
+    const shown = skews
+      .slice(0, most)
+      .map(([own, positions]) => describeSkew(history, own, positions))
+    const stats = { keys: inserts.size, scans, G2: skews.length, phantom: phantoms.length }
+    // A phantom is a cycle of one anti-dependency: what was inserted is missed by the first answer and seen by the second.
+    const told = [
+      ...(forbids(level, 'G2') ? shown : []),
+      ...(forbids(level, 'G-single') ? phantoms.slice(0, most) : []),
+      ...(forbids(level, 'G1a') ? findAbortedReads(history).slice(0, most) : []),
+    ]
+    const done = inserts.size + scans
+    return makeVerdict(told, [], stats, done === 0 ? 'no insert or scan completed' : undefined)
+  })
+
+export const predicate = predicateAt('serializable')
+
+export default {
+  summary:
+    'no phantoms: no two conflicting inserts, no rows that appear or disappear within a transaction',
+  check: predicate,
+} satisfies CheckerPlugin

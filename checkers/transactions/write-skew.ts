@@ -1,0 +1,75 @@
+/**
+ * Write skew (Berenson et al., SIGMOD 1995; A5B, Adya's G2-item): two transactions each read what the other one
+ * writes before it is written, and write something else. Snapshot isolation allows it, serializability does
+ * not. For histories in which every key is written at most once,
+ * from nil: a transaction that reads nil precedes the writer. O(micro-operations).
+ */
+import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
+import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
+import { type Accesses, accesses, unread, writtenOnce } from './isolation/accesses.ts'
+import { NULL_CODE, type Transactions, transactionsOf } from './isolation/columns.ts'
+import { formatKey, indexesOf, operation } from './isolation/describe.ts'
+
+const most = 10
+
+interface Skew {
+  readonly one: Accesses
+  readonly other: Accesses
+  /** The key that `one` wrote and `other` did not see, and the other way round. */
+  readonly written: number
+  readonly read: number
+}
+
+const skewsIn = (
+  { value }: Transactions,
+  writer: ReadonlyMap<number, number>,
+  all: readonly Accesses[],
+): readonly Skew[] => {
+  const unseen = ({ reads }: Accesses, key: number): boolean =>
+    reads.has(key) && value[reads.get(key)!] === NULL_CODE
+  const skews: Skew[] = []
+  for (const one of all)
+    for (const read of one.reads.keys()) {
+      const other = all[writer.get(read) ?? one.one]!
+      if (other.one <= one.one || !unseen(one, read)) continue
+      const written = [...one.writes.keys()].find((key) => unseen(other, key))
+      if (written !== undefined) skews.push({ one, other, written, read })
+    }
+  return skews
+}
+
+const describeSkew = (transactions: Transactions, { one, other, written, read }: Skew): Anomaly => {
+  const [first, second] = [operation(transactions, one.one), operation(transactions, other.one)]
+  const [x, y] = [formatKey(transactions, written), formatKey(transactions, read)]
+  const edge = (from: Accesses, to: Accesses, why: string) => {
+    const [a, b] = [from, to].map((access) => indexesOf(transactions, [access.one])[0]!)
+    return { from: a!, to: b!, relation: 'rw', why }
+  }
+  return {
+    type: 'write-skew',
+    summary:
+      `${first} read ${y} before ${second} wrote it, and ${second} read ${x} before ${first} wrote it: ` +
+      'each must come before the other one',
+    ops: indexesOf(transactions, [one.one, other.one]),
+    edges: [
+      edge(one, other, `${first} read ${y} = nil and did not see what ${second} wrote`),
+      edge(other, one, `${second} read ${x} = nil and did not see what ${first} wrote`),
+    ],
+  }
+}
+
+export const writeSkew = defineChecker('write-skew', (history, meter) => {
+  const transactions = transactionsOf(history, 'rw-register')
+  const { writer, doubt } = writtenOnce(transactions)
+  const all = [...accesses(transactions)]
+  meter.poll()
+  const skews = doubt === undefined ? skewsIn(transactions, writer, all) : []
+  const pairs = { transactions: transactions.size, 'write-skew': skews.length }
+  const shown = skews.slice(0, most).map((skew) => describeSkew(transactions, skew))
+  return makeVerdict(shown, [doubt], pairs, unread(transactions))
+})
+
+export default {
+  summary: 'no write skew between pairs of transactions',
+  check: writeSkew,
+} satisfies CheckerPlugin

@@ -1,0 +1,67 @@
+/**
+ * The operations of one key as clusters: a write with the reads of its value (Gibbons and Korach, 1997). A
+ * successful compare-and-set counts as a write. The initial value is written before everything. A write of
+ * unknown outcome counts if its value was read.
+ */
+import { NONE } from '../../core/history/history.ts'
+import { appendTo } from '../../core/maps.ts'
+import { NEVER } from '../../shared/part.ts'
+import type { Registers } from '../../shared/registers/registers.ts'
+
+export interface Clusters {
+  readonly key: number
+  /** Number of writes; number 0 is the initial value. */
+  readonly writes: number
+  /** By write: its invocation, -1 for the initial value. All moments are positions in the history. */
+  readonly begun: Int32Array
+  /** By write: the first completion of it or a read of it; it had taken effect by then. */
+  readonly done: Int32Array
+  /** By write: its operation; NONE for the initial value. */
+  readonly op: Int32Array
+  /** By read: the write that it saw, its invocation, and the operation. */
+  readonly reads: number
+  readonly source: Int32Array
+  readonly asked: Int32Array
+  readonly reader: Int32Array
+}
+
+export const createClusters = (registers: Registers, producer: Int32Array): Clusters[] => {
+  const byKey = new Map<number, number[]>()
+  for (let op = 0; op < registers.size; op++) {
+    appendTo(byKey, registers.key[op]!, op)
+  }
+  return [...byKey].map(([key, ops]) => createCluster(registers, producer, key, ops))
+}
+
+/** The clusters of one key from some of its operations, in the order of their invocations. */
+export const createCluster = (
+  registers: Registers,
+  producer: Int32Array,
+  key: number,
+  ops: readonly number[],
+): Clusters => {
+  const { observed, end, start } = registers
+  const readers = ops.filter((op) => !isWrite(registers, op) && observed[op] !== NONE)
+  const seen = new Set(readers.map((op) => observed[op]!))
+  const kept = ops.filter(
+    (op) => isWrite(registers, op) && (end[op] !== NEVER || seen.has(registers.installed[op]!)),
+  )
+  const numberOf = new Map(kept.map((op, at) => [op, at + 1]))
+  const op = Int32Array.from([NONE, ...kept])
+  const done = Int32Array.from(op, (one) => (one === NONE ? -1 : end[one]!))
+  const source = Int32Array.from(readers, (one) => numberOf.get(producer[observed[one]!]!) ?? 0)
+  readers.forEach((one, at) => {
+    const write = source[at]!
+    done[write] = Math.min(done[write]!, end[one]!)
+  })
+  return {
+    ...{ key, writes: op.length, op, done, reads: readers.length, source },
+    begun: Int32Array.from(op, (one) => (one === NONE ? -1 : start[one]!)),
+    asked: Int32Array.from(readers, (one) => start[one]!),
+    reader: Int32Array.from(readers),
+  }
+}
+
+/** Whether an operation leaves another value than it found. */
+export const isWrite = ({ observed, installed }: Registers, op: number): boolean =>
+  installed[op] !== NONE && installed[op] !== observed[op]

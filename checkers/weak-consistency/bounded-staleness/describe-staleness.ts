@@ -1,0 +1,108 @@
+/** Puts what staleness is found into sentences that a person can verify. */
+import type { Anomaly } from '../../core/checker.ts'
+import { type Primitive, show } from '../../core/model.ts'
+import { keyName, type Registers } from '../../shared/registers/registers.ts'
+import { type Clusters, isWrite } from './clusters.ts'
+
+export class StalenessFormatter {
+  constructor(private readonly registers: Registers) {}
+
+  /** An operation that saw what nothing can have left. @param core positions of the invocations */
+  describeThinAirRead(core: readonly number[]): Anomaly {
+    const { history, start, versions, observed } = this.registers
+    const ops = core.map((position) => start.indexOf(position))
+    const read = ops.find((op) => !isWrite(this.registers, op)) ?? ops[0]!
+    const value = show(versions.value(observed[read]!))
+    return {
+      type: 'thin-air-read',
+      summary:
+        `${this.place(read)}${this.process(read)} saw ${value} at ${this.begun(read)}, ` +
+        'although nothing that can have happened left this value there',
+      ops: core.map((position) => history.columns.index[position]!),
+    }
+  }
+
+  describeFutureRead(read: number, write: number): Anomaly {
+    return {
+      type: 'future-read',
+      summary:
+        `${this.place(read)}${this.describe(read)}, ` +
+        `but ${this.process(write)} began to write it at ${this.begun(write)} only`,
+      ops: this.indexes([read, write].sort((a, b) => a - b)),
+    }
+  }
+
+  /** @param read number of the read that is certainly too far behind, or -1 */
+  describeVersionsBehind(
+    ops: readonly number[],
+    proof: Clusters,
+    versions: number,
+    read: number,
+  ): Anomaly {
+    const bound = versions === 1 ? 'the last value' : `one of the last ${versions} values`
+    return read < 0
+      ? this.describeAll(
+          'not-k-atomic',
+          `no order that respects real time lets every read return ${bound}`,
+          ops,
+        )
+      : this.describeStaleRead(proof.reader[read]!, `which was not ${bound} when it began`, ops)
+  }
+
+  /** @param late how long a newer value had certainly been there when the read began, in ns */
+  describeMillisecondsLate(
+    ops: readonly number[],
+    proof: Clusters,
+    bound: number,
+    read: number,
+    late: number | undefined,
+  ): Anomaly {
+    return late === undefined
+      ? this.describeAll(
+          'not-delta-atomic',
+          `no order explains all reads, even if each may return a value overwritten up to ${bound} ms before`,
+          ops,
+        )
+      : this.describeStaleRead(
+          proof.reader[read]!,
+          `when a newer value had been there for at least ${(late / 1e6).toFixed(3)} ms (allowed: ${bound} ms)`,
+          ops,
+        )
+  }
+
+  private describeAll(type: string, why: string, ops: readonly number[]): Anomaly {
+    const all = ops.map((op) => this.describe(op)).join('; ')
+    return { type, summary: `${this.place(ops[0]!)}${why}: ${all}`, ops: this.indexes(ops) }
+  }
+
+  private describeStaleRead(reader: number, why: string, ops: readonly number[]): Anomaly {
+    const others = ops.filter((op) => op !== reader).map((op) => this.describe(op))
+    const summary = `${this.place(reader)}${this.describe(reader)}, ${why}: ${others.join('; ')}`
+    return { type: 'stale-read', summary, ops: this.indexes(ops) }
+  }
+
+  private indexes(ops: readonly number[]): number[] {
+    return ops.map((op) => this.registers.history.columns.index[this.registers.start[op]!]!)
+  }
+
+  private place(op: number): string {
+    const key = keyName(this.registers, this.registers.key[op]!)
+    return key === undefined ? '' : `key ${key}: `
+  }
+
+  private process(op: number): string {
+    return `process ${this.registers.process[op]!}`
+  }
+
+  private begun(op: number): string {
+    return this.registers.history.moment(this.registers.start[op]!)
+  }
+
+  private describe(op: number): string {
+    const { observed, installed, versions, history, end } = this.registers
+    const wrote = isWrite(this.registers, op)
+    const value: Primitive = versions.value(wrote ? installed[op]! : observed[op]!)
+    const until = end[op]! < history.length ? `to ${history.moment(end[op]!)}` : 'outcome unknown'
+    return `${this.process(op)} ${wrote ? 'wrote' : 'read'} ${show(value)} (${this.begun(op)} ${until})`
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * How stale reads are, by key, of registers in which every value is written once: the smallest k for which the
+ * history is k-atomic (Aiyer, Alvisi and Bazzi 2005: every read returns one of the last k values, in an order
+ * that respects real time), and the smallest Δ for which it is Δ-atomic (Golab, Li and Shah 2011: no read
+ * returns a value that had been overwritten for longer). k = 1 and Δ = 0 are linearizability.
+ *
+ * k = 1 and k = 2 are decided exactly, larger k is bounded ("at least 3, at most 5"). A violation is a read of
+ * a value that had not been written, or one that exceeds an option.
+ */
+import type { Checker, CheckerPlugin } from '../../core/checker.ts'
+import type { Model } from '../../core/model.ts'
+import casRegister from '../../models/cas-register.ts'
+import { defineOptions } from '../../shared/checker-options.ts'
+import { runWithinLimits } from '../../shared/limits.ts'
+import { registers } from '../../shared/registers/registers.ts'
+import { StalenessAnalysis, type StalenessBounds } from './staleness-analysis.ts'
+
+export type { StalenessBounds } from './staleness-analysis.ts'
+
+/** A checker that lets reads be stale within bounds, as far as they are given. O(n log n). */
+export const boundedStaleness = (
+  bounds: StalenessBounds,
+  model: Model = casRegister as Model,
+): Checker => {
+  const settings = model.registers
+  return (history, limits) => {
+    if (settings === undefined) return { valid: 'unknown', reason: describeNoRegister(model) }
+    return runWithinLimits(`the model ${model.name}`, () =>
+      new StalenessAnalysis(registers(history, settings), bounds, limits).verdict(),
+    )
+  }
+}
+
+const describeNoRegister = ({ name }: Model): string =>
+  `staleness is judged for registers, and ${name} is none`
+
+export default {
+  summary:
+    'how many versions and milliseconds reads lag behind; a violation only if a limit is set',
+  check: boundedStaleness({}),
+  configurable: defineOptions(
+    {
+      versions: {
+        type: 'integer',
+        summary: 'a read may return one of the last N values; 1: only the last one',
+        min: 1,
+        max: 1_000_000_000,
+        usually: 'any number',
+      },
+      milliseconds: {
+        type: 'integer',
+        summary: 'a read may return a value that was overwritten at most N ms ago',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        usually: 'any time',
+      },
+    },
+    (bounds) => boundedStaleness(bounds),
+  ),
+  against: (model) =>
+    model.registers === undefined ? describeNoRegister(model) : boundedStaleness({}, model),
+} satisfies CheckerPlugin

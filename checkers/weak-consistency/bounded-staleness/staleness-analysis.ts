@@ -1,0 +1,228 @@
+/** Judges the staleness of a history of registers, key by key. */
+import type { Anomaly, Limits, Stats, Verdict } from '../../core/checker.ts'
+import { NONE } from '../../core/history/history.ts'
+import { makeVerdict } from '../../shared/define-checker.ts'
+import { checkLimits } from '../../shared/limits.ts'
+import { minimize } from '../../shared/minimize.ts'
+import { roundToThousandths, summarizeQuantiles } from '../../shared/quantiles.ts'
+import type { Registers } from '../../shared/registers/registers.ts'
+import { findProducers } from '../../strong-consistency/sequential/blocks.ts'
+import { findThinAirReads } from '../../strong-consistency/sequential/thin-air.ts'
+import { type Clusters, createCluster, createClusters, isWrite } from './clusters.ts'
+import { type Clock, ClusterZones } from './delta-atomicity.ts'
+import { StalenessFormatter } from './describe-staleness.ts'
+import { measureStaleness } from './staleness.ts'
+import { isTwoAtomic } from './two-atomic.ts'
+
+export interface StalenessBounds {
+  /** A read returns one of this many last values: 1 for the last one alone. */
+  readonly versions?: number | undefined
+  /** A read returns no value that had been overwritten for longer. */
+  readonly milliseconds?: number | undefined
+}
+
+const SHOWN = 10
+
+interface Found {
+  readonly clusters: Clusters
+  readonly atLeast: number
+  readonly atMost: number
+  /** In nanoseconds; undefined in a history without times. */
+  readonly delta: number | undefined
+}
+
+export class StalenessAnalysis {
+  private readonly clock: Clock
+  private readonly formatter: StalenessFormatter
+
+  constructor(
+    private readonly registers: Registers,
+    private readonly bounds: StalenessBounds,
+    private readonly limits: Limits,
+  ) {
+    const { time } = registers.history.columns
+    this.clock = (position) => (position < 0 ? Number.NEGATIVE_INFINITY : time[position]!)
+    this.formatter = new StalenessFormatter(registers)
+  }
+
+  verdict(): Verdict {
+    const { registers } = this
+    const thinAir = findThinAirReads(registers)
+    const invented = thinAir.cores.map((core) => this.formatter.describeThinAirRead(core))
+    const producer = findProducers(registers)
+    if (typeof producer === 'string')
+      return makeVerdict(
+        invented,
+        [`staleness is judged where every value of a key is written once: ${producer}`],
+        { reads: this.reads(), thinAirReads: thinAir.reads },
+        undefined,
+      )
+    const early = this.early(producer)
+    const wrong = [
+      ...invented,
+      ...early.map(([read, write]) => this.formatter.describeFutureRead(read, write)),
+    ]
+    if (wrong.length > 0)
+      return makeVerdict(
+        wrong,
+        [],
+        { reads: this.reads(), thinAirReads: thinAir.reads, futureReads: early.length },
+        undefined,
+      )
+    return this.measureKeys(producer)
+  }
+
+  private measureKeys(producer: Int32Array): Verdict {
+    const { registers, limits } = this
+    const found: Found[] = []
+    const behind: number[] = []
+    const late: number[] = []
+    for (const clusters of createClusters(registers, producer)) {
+      checkLimits(limits, registers.size * 64)
+      const { behind: versions, late: ns, most } = measureStaleness(clusters, this.clock)
+      for (const count of versions) if (count > 0) behind.push(count)
+      for (const one of ns) if (one > 0) late.push(one / 1e6)
+      const certain = versions.reduce((a, b) => Math.max(a, b), 0)
+      found.push({
+        clusters,
+        ...this.versionsOf(clusters, certain, most),
+        delta: this.deltaOf(clusters),
+      })
+    }
+    return this.compare(found, producer, this.stats(found, behind, late))
+  }
+
+  private versionsOf(
+    clusters: Clusters,
+    certain: number,
+    most: number,
+  ): Pick<Found, 'atLeast' | 'atMost'> {
+    if (isLinearizable(clusters)) return { atLeast: 1, atMost: 1 }
+    if (isTwoAtomic(clusters)) return { atLeast: 2, atMost: 2 }
+    return { atLeast: Math.max(3, certain + 1), atMost: Math.max(3, most + 1) }
+  }
+
+  private deltaOf(clusters: Clusters): number | undefined {
+    const { registers } = this
+    const { history } = registers
+    if (!history.timed) return undefined
+    const { time } = history.columns
+    const step = (): void => checkLimits(this.limits, registers.size * 64)
+    const span = time[history.length - 1]! - time[0]!
+    return new ClusterZones(clusters, this.clock).findSmallestDelta(span, step)
+  }
+
+  private compare(found: readonly Found[], producer: Int32Array, stats: Stats): Verdict {
+    const { versions, milliseconds } = this.bounds
+    const anomalies: Anomaly[] = []
+    let reason: string | undefined
+    if (versions !== undefined) {
+      const over = found.filter(({ atLeast }) => atLeast > versions)
+      for (const { clusters } of over.slice(0, SHOWN))
+        anomalies.push(this.tooManyVersions(clusters, versions, producer))
+      const open = found.filter(({ atLeast, atMost }) => atLeast <= versions && atMost > versions)
+      if (open.length > 0)
+        reason =
+          `whether all reads returned one of the last ${versions} values is undecided ` +
+          `for ${open.length} of ${found.length} keys`
+    }
+    if (milliseconds !== undefined) {
+      const bound = milliseconds * 1e6
+      if (found.some(({ delta }) => delta === undefined)) reason = 'the history has no times'
+      const over = found.filter(({ delta }) => delta !== undefined && delta > bound)
+      for (const { clusters } of over.slice(0, SHOWN))
+        anomalies.push(this.tooLate(clusters, milliseconds, producer))
+    }
+    return makeVerdict(anomalies, [reason], stats, undefined)
+  }
+
+  private tooManyVersions(clusters: Clusters, versions: number, producer: Int32Array): Anomaly {
+    const position: Clock = (at) => at
+    const exceeds = (some: Clusters): boolean => {
+      if (versions === 1) return !isLinearizable(some)
+      if (versions === 2) return !isTwoAtomic(some)
+      return measureStaleness(some, position).behind.some((count) => count >= versions)
+    }
+    const ops = this.proof(clusters, producer, exceeds)
+    const proof = createCluster(this.registers, producer, clusters.key, ops)
+    const { behind } = measureStaleness(proof, position)
+    const read = behind.findIndex((count) => count >= versions)
+    return this.formatter.describeVersionsBehind(ops, proof, versions, read)
+  }
+
+  private tooLate(clusters: Clusters, milliseconds: number, producer: Int32Array): Anomaly {
+    const bound = milliseconds * 1e6
+    const exceeds = (some: Clusters): boolean => !new ClusterZones(some, this.clock).isAtomic(bound)
+    const ops = this.proof(clusters, producer, exceeds)
+    const proof = createCluster(this.registers, producer, clusters.key, ops)
+    const { late } = measureStaleness(proof, this.clock)
+    const read = late.findIndex((ns) => ns > bound)
+    return this.formatter.describeMillisecondsLate(ops, proof, milliseconds, read, late[read])
+  }
+
+  /** The fewest operations of a key that still exceed a bound. */
+  private proof(
+    { key, op, reader }: Clusters,
+    producer: Int32Array,
+    exceeds: (some: Clusters) => boolean,
+  ): readonly number[] {
+    const { registers } = this
+    const all = [...op.subarray(1), ...reader].sort((a, b) => a - b)
+    const without = (ops: readonly number[], dropped: readonly number[]): readonly number[] => {
+      const kept = new Set(ops)
+      for (const one of dropped) kept.delete(one)
+      return [...kept].filter((one) => {
+        const source = isWrite(registers, one) ? NONE : producer[registers.observed[one]!]!
+        return source === NONE || kept.has(source)
+      })
+    }
+    const violates = (ops: readonly number[]): boolean => {
+      checkLimits(this.limits, 0)
+      return exceeds(createCluster(registers, producer, key, ops))
+    }
+    return minimize(all, violates, without)
+  }
+
+  /** The first reads that completed before the write of their value was invoked, with these. */
+  private early(producer: Int32Array): [number, number][] {
+    const { size, observed, start, end } = this.registers
+    const found: [number, number][] = []
+    for (let op = 0; op < size && found.length < SHOWN; op++) {
+      const source = observed[op] === NONE ? NONE : producer[observed[op]!]!
+      if (source !== NONE && end[op]! < start[source]!) found.push([op, source])
+    }
+    return found
+  }
+
+  private reads(): number {
+    const { size, observed } = this.registers
+    let count = 0
+    for (let op = 0; op < size; op++)
+      if (observed[op] !== NONE && !isWrite(this.registers, op)) count++
+    return count
+  }
+
+  private stats(
+    found: readonly Found[],
+    behind: readonly number[],
+    late: readonly number[],
+  ): Stats {
+    const largest = (of: (one: Found) => number): number =>
+      found.reduce((most, one) => Math.max(most, of(one)), 1)
+    const atLeast = largest((one) => one.atLeast)
+    const atMost = largest((one) => one.atMost)
+    const delta = found.reduce((most, one) => Math.max(most, one.delta ?? 0), 0)
+    return {
+      keys: found.length,
+      reads: this.reads(),
+      versions: atLeast === atMost ? atLeast : `at least ${atLeast}, at most ${atMost}`,
+      ...(this.registers.history.timed ? { staleByAtMostMs: roundToThousandths(delta / 1e6) } : {}),
+      staleReads: behind.length,
+      ...summarizeQuantiles('versionsBehind', behind),
+      ...summarizeQuantiles('staleMs', this.registers.history.timed ? late : []),
+    }
+  }
+}
+
+const isLinearizable = (clusters: Clusters): boolean =>
+  new ClusterZones(clusters, (position) => position).isAtomic(0)

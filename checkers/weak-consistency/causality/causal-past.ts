@@ -1,0 +1,200 @@
+/**
+ * Causal consistency of transactions (Cerone, Bernardi & Gotsman, CONCUR 2015, with sessions; Biswas & Enea, OOPSLA 2019): when a
+ * transaction reads a key from t1, every t2 in its causal past that wrote the key came before t1. Of each session only the
+ * last such t2 is needed. The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025), with two changes that save most of its
+ * time and memory: pairs that t1's own past implies are not kept, and the initial state is a transaction before all others.
+ */
+
+import { NONE } from '../../core/history/typed-arrays.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { Clocks } from './clocks.ts'
+import { Implied } from './implied.ts'
+import { LastWrites } from './last-writes.ts'
+import { INITIAL, type Precedence, type SessionHistory } from './session-history.ts'
+
+const OPEN = 1
+const DONE = 2
+
+/** Visits each transaction after all that precede it. Nodes numbered after the transactions are elements of lists. */
+export class CausalPast {
+  /** The pairs that the reads imply. */
+  readonly implied = new Implied()
+  private readonly state: Uint8Array
+  /** The path of the depth-first search, and how many reads of each transaction on it were followed. */
+  private readonly path: number[] = []
+  private readonly passed: number[] = []
+  private readonly clocks: Clocks
+  /** How many successors of each transaction still need its clock. */
+  private readonly waiting: Int32Array
+
+  constructor(
+    private readonly history: SessionHistory,
+    private readonly precedence: Precedence,
+    private readonly meter: Meter,
+    /** The session whose reads count, if not those of all. */
+    private readonly observer?: number,
+    /** Keeps the clocks of all writers, which `precedes` needs. */
+    keepsClocks = false,
+    /** Shared by several searches of one history. */
+    private readonly writes = new LastWrites(history),
+  ) {
+    const { previous, seen } = precedence
+    this.state = new Uint8Array(previous.length)
+    this.clocks = new Clocks(previous.length, history.sessions, meter)
+    writes.clear()
+    this.waiting = new Int32Array(previous.length)
+    for (let at = 0; at < seen.length; at++) if (seen[at]! >= 0) this.waiting[seen[at]!]!++
+    for (let one = 0; one < previous.length; one++)
+      if (previous[one] !== NONE) this.waiting[previous[one]!]!++
+    const { firstWrite } = history
+    if (keepsClocks)
+      for (let one = 0; one < firstWrite.length - 1; one++)
+        if (firstWrite[one] !== firstWrite[one + 1]) this.waiting[one]!++
+    meter.hold(previous.length * 5 + this.writes.bytes)
+  }
+
+  /** O(n · sessions) at worst. @returns false if there is a cycle @throws OutOfLimits */
+  visitAll(): boolean {
+    const { happened } = this.history
+    for (let one = 0; one < happened.length; one++)
+      if (happened[one] === 1 && !this.visit(one)) return false
+    return true
+  }
+
+  /** Whether a transaction comes before one that wrote, or is the same. */
+  precedes(one: number, writer: number): boolean {
+    const { session, place } = this.history
+    if (session[one] === session[writer]) return place[one]! <= place[writer]!
+    return this.clocks.items[this.clocks.at(writer) + session[one]!]! >= place[one]!
+  }
+
+  /** Visits a transaction after all that precede it. @returns false if there is a cycle */
+  private visit(root: number): boolean {
+    const { path, passed, state } = this
+    if (state[root] === DONE) return true
+    let depth = 0
+    path[0] = root
+    passed[0] = 0
+    while (depth >= 0) {
+      const one = path[depth]!
+      const before = this.missing(one, depth)
+      if (before === NONE) {
+        this.take(one)
+        state[one] = DONE
+        depth--
+        continue
+      }
+      if (state[before] === OPEN) return false
+      state[one] = OPEN
+      path[++depth] = before
+      passed[depth] = 0
+    }
+    return true
+  }
+
+  /** A direct predecessor that was not visited yet, or NONE. */
+  private missing(one: number, depth: number): number {
+    const { previous, first, seen } = this.precedence
+    const before = previous[one]!
+    if (before !== NONE && this.state[before] !== DONE) return before
+    const end = first[one + 1]!
+    for (let at = first[one]! + this.passed[depth]!; at < end; at++) {
+      const from = seen[at]!
+      if (from >= 0 && this.state[from] !== DONE) return from
+      this.passed[depth]!++
+    }
+    return NONE
+  }
+
+  private take(one: number): void {
+    const { first, seen } = this.precedence
+    this.meter.step()
+    this.seeSession(one)
+    const from = first[one]!
+    const end = first[one + 1]!
+    for (let at = from; at < end; at++) if (seen[at]! >= 0) this.see(seen[at]!, one)
+    if (this.isTransaction(one)) {
+      if (this.observer === undefined || this.observer === this.history.session[one])
+        this.findImplied(one)
+      this.writes.add(one)
+    }
+    for (let at = from; at < end; at++) if (seen[at]! >= 0) this.leave(seen[at]!)
+    if (this.waiting[one] === 0) this.clocks.release(one)
+  }
+
+  private isTransaction(node: number): boolean {
+    return node < this.history.transactions.size
+  }
+
+  private seeSession(one: number): void {
+    const { session, place } = this.history
+    const before = this.precedence.previous[one]!
+    if (before === NONE) {
+      this.clocks.create(one)
+      return
+    }
+    if (this.waiting[before] === 1) this.clocks.hand(before, one)
+    else this.clocks.copy(before, one)
+    this.waiting[before]!--
+    if (this.isTransaction(one))
+      this.clocks.items[this.clocks.at(one) + session[one]!] = place[before]!
+  }
+
+  /** Merges the clock of a transaction into that of its reader. */
+  private see(from: number, one: number): void {
+    const { clocks } = this
+    const { session, place } = this.history
+    const { items, sessions } = clocks
+    const to = clocks.at(one)
+    const own = this.isTransaction(from) ? to + session[from]! : NONE
+    if (own !== NONE && items[own]! >= place[from]!) return
+    const at = clocks.at(from)
+    for (let other = 0; other < sessions; other++)
+      if (items[at + other]! > items[to + other]!) items[to + other] = items[at + other]!
+    if (own !== NONE) items[own] = place[from]!
+  }
+
+  private leave(from: number): void {
+    if (--this.waiting[from]! === 0) this.clocks.release(from)
+  }
+
+  private findImplied(one: number): void {
+    const { firstRead, source } = this.history
+    const offset = this.precedence.first[one]! - firstRead[one]!
+    for (let read = firstRead[one]!; read < firstRead[one + 1]!; read++)
+      if (source[read]! >= 0 || source[read] === INITIAL)
+        this.order(read, one, this.precedence.seen[read + offset]!)
+  }
+
+  /** Of each session, the last write to the key in the reader's past came before the version that was read. */
+  private order(read: number, one: number, node: number): void {
+    const { transactions, session, place, source } = this.history
+    const { start, session: sessionOf, last, lastPlace, older } = this.writes
+    const { items } = this.clocks
+    const key = transactions.key[this.history.read[read]!]!
+    const to = source[read]!
+    const seen = this.clocks.at(one)
+    const known = to === INITIAL ? NONE : this.clocks.at(node)
+    const toSession = to === INITIAL ? NONE : session[to]!
+    const toPlace = to === INITIAL ? NONE : place[to]!
+    const end = start[key + 1]!
+    for (let slot = start[key]!; slot < end; slot++) {
+      const other = sessionOf[slot]!
+      let covered = NONE
+      if (to !== INITIAL) covered = toSession === other ? toPlace : items[known + other]!
+      // The usual case: the writer of the version had seen all writes of this session.
+      if (lastPlace[slot]! <= covered) continue
+      const until = items[seen + other]!
+      if (until <= covered) continue
+      let write = last[slot]!
+      while (write !== NONE && this.placeOf(write) > until) write = older[write]!
+      if (write !== NONE && this.placeOf(write) > covered)
+        this.implied.add(this.writes.of(write), to, read)
+    }
+  }
+
+  /** The place of a write's transaction in its session. */
+  private placeOf(write: number): number {
+    return this.history.place[this.writes.of(write)]!
+  }
+}

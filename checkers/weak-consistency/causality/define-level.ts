@@ -1,0 +1,71 @@
+/**
+ * Makes a checker of a consistency level over sessions of register operations: it searches for violations, and
+ * minimizes and describes each one.
+ */
+import { type Anomaly, type Checker, type CheckerPlugin, unlimited } from '../../core/checker.ts'
+import type { Model, RegisterSettings } from '../../core/model.ts'
+import casRegister from '../../models/cas-register.ts'
+import { makeVerdict } from '../../shared/define-checker.ts'
+import { Meter, runWithinLimits } from '../../shared/limits.ts'
+import { minimize } from '../../shared/minimize.ts'
+import { registers } from '../../shared/registers/registers.ts'
+import { describeFinding } from './describe-finding.ts'
+import type { Finding, Search } from './finding.ts'
+import { restrict, type Sessions, sessionsOf, withWitnesses } from './sessions.ts'
+
+/** The two ways in which a plug-in offers a level. */
+export const defineLevel = (search: Search): Required<Pick<CheckerPlugin, 'check' | 'against'>> => {
+  const judged =
+    (name: string, settings: RegisterSettings): Checker =>
+    (history, limits) =>
+      runWithinLimits(`the model ${name}`, () => {
+        const columns = registers(history, settings)
+        const sessions = sessionsOf(columns)
+        const meter = new Meter(
+          limits,
+          columns.size * 24 + columns.versions.bytes + sessions.size * 45,
+        )
+        const { findings, total } = search(sessions, meter)
+        const stats = { operations: sessions.size, sessions: sessions.sessions, violations: total }
+        const anomalies = findings.map((finding) =>
+          describeFinding(...minimizeFinding(sessions, finding, search, meter)),
+        )
+        // Whether anything was read is asked for all levels in one place (`unknown-if-vacuous.ts`).
+        return makeVerdict(distinct(anomalies), [sessions.hidden], stats, undefined)
+      })
+  const against = ({ name, registers: settings }: Model): Checker | string =>
+    settings === undefined
+      ? `only histories of registers can be judged, and the model ${name} is none`
+      : judged(name, settings)
+  return { check: judged(casRegister.name, casRegister.registers!), against }
+}
+
+/** Different findings may be minimized to the same proof. */
+const distinct = (anomalies: readonly Anomaly[]): Anomaly[] => {
+  const byOps = new Map(anomalies.map((anomaly) => [anomaly.ops.join(), anomaly]))
+  return [...byOps.values()]
+}
+
+/**
+ * The fewest operations that still prove a violation, and what the search finds in them. A write that a remaining read came from
+ * stays: without it the read would be another violation, one from thin air.
+ */
+export const minimizeFinding = (
+  sessions: Sessions,
+  finding: Finding,
+  search: Search,
+  meter: Meter,
+): [Sessions, Finding] => {
+  const proof = restrict(sessions, withWitnesses(sessions, finding.ops))
+  const violates = (some: readonly number[]): boolean => {
+    meter.poll()
+    return search(restrict(proof, some), meter).total > 0
+  }
+  const without = (kept: readonly number[], dropped: readonly number[]): readonly number[] => {
+    const rest = new Set(kept.filter((op) => !dropped.includes(op)))
+    for (const op of rest) if (dropped.includes(proof.source[op]!)) rest.add(proof.source[op]!)
+    return rest.size === kept.length ? [] : kept.filter((op) => rest.has(op))
+  }
+  const least = restrict(proof, minimize([...proof.row.keys()], violates, without))
+  return [least, search(least, new Meter(unlimited, 0)).findings[0]!]
+}

@@ -1,0 +1,31 @@
+/** What an operation on registers did, in words. */
+import { NONE } from '../../core/history/history.ts'
+import { show } from '../../core/model.ts'
+import { keyName, type Registers } from '../../shared/registers/registers.ts'
+
+/** "process 3". */
+export const actor = ({ process }: Registers, row: number): string => `process ${process[row]}`
+
+/** "read 7 of key x (12.410 s)". */
+export const act = (registers: Registers, row: number): string =>
+  `${verb(registers, row)}${placeOfKey(registers, registers.key[row]!)} (${registers.history.moment(registers.start[row]!)})`
+
+/** " of key x", or nothing where there are no keys. */
+export const placeOfKey = (registers: Registers, key: number): string => {
+  const name = keyName(registers, key)
+  return name === undefined ? '' : ` of key ${name}`
+}
+
+const verb = (registers: Registers, row: number): string => {
+  const { observed, installed, versions, history, start, differs } = registers
+  const value = (version: number): string => show(versions.value(version))
+  const seen = observed[row]!
+  const left = installed[row]!
+  const unlike = differs.get(row)
+  if (unlike !== undefined) return `failed to compare-and-set from ${value(unlike)}`
+  if (seen === NONE) return `wrote ${value(left)}`
+  if (left !== NONE) return `did compare-and-set ${value(seen)} to ${value(left)}`
+  return history.fs[history.columns.f[start[row]!]!] === 'cas'
+    ? `failed to compare-and-set and saw ${value(seen)}`
+    : `read ${value(seen)}`
+}

@@ -1,0 +1,47 @@
+/** A violation of a consistency level, with the operations that prove it. */
+import type { Meter } from '../../shared/limits.ts'
+import type { Step } from './session-history.ts'
+import type { Sessions } from './sessions.ts'
+
+export interface Finding {
+  readonly type:
+    | 'thin-air-read'
+    | 'cyclic-co'
+    | 'write-co-init-read'
+    | 'write-co-read'
+    | 'cyclic-cf'
+    | 'write-hb-init-read'
+    | 'cyclic-hb'
+    | 'non-monotonic-read'
+    | 'future-read'
+    | 'read-your-writes'
+    | 'monotonic-writes'
+    | 'writes-follow-reads'
+    | 'pram'
+  /** Operations that violate the level on their own, in any order, with repetitions. */
+  readonly ops: readonly number[]
+  /** Why the operations are ordered; if they form a cycle, the cycle comes first. */
+  readonly steps: readonly Step[]
+  /** The read that should not have returned what it returned. */
+  readonly read?: number
+  /** What it should have seen. */
+  readonly by?: number
+}
+
+export interface Found {
+  /** At most `most` of each kind. */
+  readonly findings: readonly Finding[]
+  /** How many there are in all. */
+  readonly total: number
+}
+
+/** Searches sessions for violations of a level; without a finding they keep it. @throws OutOfLimits */
+export type Search = (sessions: Sessions, meter: Meter) => Found
+
+/** How many findings of one kind are shown. */
+export const most = 10
+
+export const both = (one: Found, other: Found): Found => ({
+  findings: [...one.findings, ...other.findings],
+  total: one.total + other.total,
+})

@@ -1,0 +1,76 @@
+/**
+ * The last write of each session to each key, and the one before each write. The sessions that wrote a key stand next to each other
+ * in memory, because every read of the key looks at all of them.
+ */
+import { NONE } from '../../core/history/typed-arrays.ts'
+import { bucketSort } from '../../shared/sorting.ts'
+import type { SessionHistory } from './session-history.ts'
+
+export class LastWrites {
+  /** Each session that writes a key has a slot: those of a key are from `start[key]` on, before `start[key + 1]`. */
+  readonly start: Int32Array
+  /** The session of each slot. */
+  readonly session: Int32Array
+  /** The last write in each slot, by its number among the writes of all transactions, or NONE. */
+  readonly last: Int32Array
+  /** The place of that write's transaction in its session, kept beside it because most reads need nothing else. */
+  readonly lastPlace: Int32Array
+  /** The write before each write, of the same session to the same key, or NONE. */
+  readonly older: Int32Array
+  private readonly slot: Int32Array
+
+  /** O(writes + keys + sessions) */
+  constructor(private readonly history: SessionHistory) {
+    const { transactions, sessions, session, write } = history
+    const { keys, key, owner } = transactions
+    const sessionOf = write.map((at) => session[owner[at]!]!)
+    const bySession = bucketSort(sessionOf, sessions).items
+    const { offset, items } = bucketSort(
+      bySession.map((one) => key[write[one]!]!),
+      keys,
+    )
+    this.start = new Int32Array(keys + 1)
+    this.slot = new Int32Array(write.length)
+    this.older = new Int32Array(write.length).fill(NONE)
+    const slots = new Int32Array(write.length)
+    let used = 0
+    for (let one = 0; one < keys; one++) {
+      for (let at = offset[one]!; at < offset[one + 1]!; at++) {
+        const next = bySession[items[at]!]!
+        const before = at === offset[one] ? NONE : bySession[items[at - 1]!]!
+        if (before !== NONE && sessionOf[before] === sessionOf[next]) this.older[next] = before
+        else slots[used++] = sessionOf[next]!
+        this.slot[next] = used - 1
+      }
+      this.start[one + 1] = used
+    }
+    this.session = slots.slice(0, used)
+    this.last = new Int32Array(used).fill(NONE)
+    this.lastPlace = new Int32Array(used).fill(NONE)
+  }
+
+  get bytes(): number {
+    return this.older.length * 8 + this.start.length * 4 + this.session.length * 12
+  }
+
+  /** The transaction of a write. */
+  of(write: number): number {
+    const { transactions, write: at } = this.history
+    return transactions.owner[at[write]!]!
+  }
+
+  /** Forgets which writes were taken in. */
+  clear(): void {
+    this.last.fill(NONE)
+    this.lastPlace.fill(NONE)
+  }
+
+  /** Takes in what a transaction wrote, after those before it in its session. O(writes) */
+  add(one: number): void {
+    const { place, firstWrite } = this.history
+    for (let at = firstWrite[one]!; at < firstWrite[one + 1]!; at++) {
+      this.last[this.slot[at]!] = at
+      this.lastPlace[this.slot[at]!] = place[one]!
+    }
+  }
+}

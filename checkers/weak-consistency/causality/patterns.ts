@@ -1,0 +1,146 @@
+/**
+ * The bad patterns of causal consistency (Bouajjani, Enea, Guerraoui and Hamza, POPL 2017, section 4). With co the
+ * transitive closure of program order and reads-from, a history is causally consistent exactly when it has none of
+ * these:
+ * - CyclicCO: co has a cycle;
+ * - ThinAirRead: a read of a value that nobody wrote;
+ * - WriteCOInitRead: a read of the initial value, with a write of its key before it in co;
+ * - WriteCORead: a read from w1, with a write w2 of its key after w1 and before the read in co.
+ *
+ * Causal convergence adds CyclicCF (section 5): a cycle of co and the conflicts, which put w2 before w1 if a read
+ * of w1 had w2, of the same key, before it in co. A compare-and-set is a read and a write in one.
+ */
+import { NONE } from '../../core/history/history.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { IMPLIED, WR } from '../../shared/relations.ts'
+import { CausalPast } from './causal-past.ts'
+import { type Finding, type Found, most } from './finding.ts'
+import { Implied } from './implied.ts'
+import {
+  findCycles,
+  findPath,
+  INITIAL,
+  orderOfReads,
+  type Step,
+  stepsAlong,
+  withPairs,
+} from './session-history.ts'
+import { type Sessions, THIN_AIR } from './sessions.ts'
+
+/** Violations of causal consistency, and without any the conflicts of all reads. O(n · sessions) @throws OutOfLimits */
+export const checkCausality = (
+  sessions: Sessions,
+  meter: Meter,
+): Found & { readonly conflicts: Implied } => {
+  const held = meter.bytes
+  const thin = findThinAir(sessions)
+  const past = new CausalPast(sessions, orderOfReads(sessions), meter, undefined, true)
+  const cycles = past.visitAll()
+    ? { cycles: [], total: 0 }
+    : findCycles(sessions, new Implied(), most)
+  const { implied } = past
+  /** By key, the place of the first conflict that is a bad pattern. */
+  const initial = new Map<number, number>()
+  const overwritten = new Map<number, number>()
+  for (let at = 0; at < implied.length; at++) {
+    const [from, to] = [implied.from[at]!, implied.to[at]!]
+    if (to !== INITIAL && !past.precedes(to, from)) continue
+    const found = to === INITIAL ? initial : overwritten
+    const key = sessions.transactions.key[implied.read[at]!]!
+    if (!found.has(key)) found.set(key, at)
+  }
+  meter.bytes = held
+  const shown = (type: Finding['type'], found: ReadonlyMap<number, number>): readonly Finding[] =>
+    [...found.values()].slice(0, most).map((at) => overwrittenRead(sessions, type, implied, at))
+  return {
+    findings: [
+      ...thin.findings,
+      ...cycles.cycles.map((steps): Finding => ({ type: 'cyclic-co', ops: endsOf(steps), steps })),
+      ...shown('write-co-init-read', initial),
+      ...shown('write-co-read', overwritten),
+    ],
+    total: thin.total + cycles.total + initial.size + overwritten.size,
+    conflicts: implied,
+  }
+}
+
+/** Violations of causal convergence. @param shown how many cycles are described at most. O(n · sessions) @throws OutOfLimits */
+export const checkConvergence = (sessions: Sessions, meter: Meter, shown = most): Found => {
+  const { findings, total, conflicts } = checkCausality(sessions, meter)
+  if (total > 0 || conflicts.length === 0) return { findings, total }
+  meter.hold(conflicts.bytes)
+  const found = findCycles(sessions, conflicts, shown)
+  meter.hold(-conflicts.bytes)
+  return {
+    findings: found.cycles.map((steps) => ({
+      type: 'cyclic-cf',
+      ops: endsOf(withReasons(sessions, steps, conflicts, [0])),
+      steps,
+    })),
+    total: found.total,
+  }
+}
+
+/** One finding for each key, the first ones. */
+export const findThinAir = ({ source, transactions: { key }, size }: Sessions): Found => {
+  const found = new Map<number, number>()
+  for (let op = 0; op < size; op++)
+    if (source[op] === THIN_AIR && !found.has(key[op]!)) found.set(key[op]!, op)
+  const findings = [...found.values()]
+    .slice(0, most)
+    .map((op): Finding => ({ type: 'thin-air-read', ops: [op], steps: [], read: op }))
+  return { findings, total: found.size }
+}
+
+/** A read that should have seen a later write. */
+const overwrittenRead = (
+  sessions: Sessions,
+  type: Finding['type'],
+  { from, to, read: reads }: Implied,
+  at: number,
+): Finding => {
+  const [by, source, read] = [from[at]!, to[at]!, reads[at]!]
+  const none = new Implied()
+  const steps = [
+    ...(source === INITIAL ? [] : stepsFrom(sessions, none, source, by)),
+    ...stepsFrom(sessions, none, by, read),
+  ]
+  return { type, ops: [read, by, ...endsOf(steps)], steps, read, by }
+}
+
+export const endsOf = (steps: readonly Step[]): number[] =>
+  steps.flatMap(({ from, to }) => [from, to])
+
+/** A shortest path along sessions, reads and some pairs. O(n) */
+export const stepsFrom = (
+  sessions: Sessions,
+  pairs: Implied,
+  from: number,
+  to: number,
+): readonly Step[] =>
+  stepsAlong(sessions, pairs, findPath(withPairs(orderOfReads(sessions), pairs), from, to)!)
+
+/**
+ * Steps with those that show that the reader of each implied pair had seen the first of the pair.
+ * @param begun how many pairs were known when each round began: a pair follows from those of earlier rounds
+ */
+export const withReasons = (
+  sessions: Sessions,
+  steps: readonly Step[],
+  pairs: Implied,
+  begun: readonly number[],
+): readonly Step[] => {
+  const needed = [...steps]
+  const shown = new Set<number>()
+  for (const { from, to, relation, read } of needed) {
+    if (relation !== IMPLIED) continue
+    let pair = 0
+    while (pairs.from[pair] !== from || pairs.to[pair] !== to || pairs.read[pair] !== read) pair++
+    if (shown.has(pair)) continue
+    shown.add(pair)
+    const known = pairs.firstOnes(begun.findLast((length) => length <= pair)!)
+    needed.push({ from: to, to: read, relation: WR, read: NONE })
+    needed.push(...stepsFrom(sessions, known, from, read))
+  }
+  return needed
+}

@@ -1,0 +1,177 @@
+/**
+ * Monotonic writes and writes follow reads (Terry et al. 1994), as the reads of each session show them. For every
+ * session there must be a total order of the writes, and for each of its reads a set of visible writes, so that
+ * - a read returns the last visible write of its key in that order, or the initial value if there is none;
+ * - what is visible to a read stays visible to later reads of the session (monotonic reads);
+ * - for each pair (w, w') of the guarantee, w comes before w' and is visible where w' is. Monotonic writes: w
+ *   precedes w' in a session. Writes follow reads: a session read from w before it wrote w'.
+ *
+ * These are the arbitration and visibility of Viotti and Vukolić (2016), but every session may have an order of
+ * its own. The least visible sets are enough: there is an order exactly when the pairs, and each visible write
+ * before the one that was read, have no cycle. O(n · sessions)
+ */
+import { NONE } from '../../core/history/history.ts'
+import { cyclesOf } from '../../shared/cycles.ts'
+import { digraph, type Edges } from '../../shared/graph.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { IMPLIED, PROCESS, WR } from '../../shared/relations.ts'
+import { bucketSort } from '../../shared/sorting.ts'
+import { both, type Finding, type Found, most } from './finding.ts'
+import { Implied } from './implied.ts'
+import { findNonMonotonicReads } from './own-reads.ts'
+import { checkConvergence, endsOf, findThinAir } from './patterns.ts'
+import { edgesOf, findPath, INITIAL, type Precedence, type Step } from './session-history.ts'
+import { isWrite, type Sessions } from './sessions.ts'
+
+type Guarantee = 'monotonic-writes' | 'writes-follow-reads'
+
+/** Causal convergence implies both guarantees and is faster to establish. @throws OutOfLimits */
+export const checkGuarantee =
+  (type: Guarantee) =>
+  (sessions: Sessions, meter: Meter): Found => {
+    const quick = checkConvergence(sessions, meter, 0)
+    if (quick.total === 0) return quick
+    let found = both(findThinAir(sessions), findNonMonotonicReads(sessions, meter))
+    const held = meter.bytes
+    meter.hold(sessions.size * 80)
+    const observers = new Observers(sessions, type)
+    const cyclic = observers.cycles(new Implied())
+    if (cyclic.total > 0) return both(found, cyclic)
+    const { offset, items } = bucketSort(sessions.session, sessions.sessions)
+    for (let session = 0; session < sessions.sessions && found.findings.length < most; session++) {
+      meter.poll()
+      found = both(found, observers.check(items.subarray(offset[session], offset[session + 1])))
+    }
+    meter.bytes = held
+    return found
+  }
+
+/** The pairs as a graph: the write of an operation has its number, its read the number behind all writes. */
+const pairsOf = (sessions: Sessions, type: Guarantee): Precedence => {
+  const { size, source, session } = sessions
+  const previous = new Int32Array(size * 2).fill(NONE)
+  const lastRead = new Int32Array(sessions.sessions).fill(NONE)
+  const lastWrite = new Int32Array(sessions.sessions).fill(NONE)
+  for (let op = 0; op < size; op++) {
+    const own = session[op]!
+    if (source[op]! >= 0 || source[op] === INITIAL) {
+      previous[size + op] = lastRead[own]!
+      lastRead[own] = size + op
+    }
+    if (!isWrite(sessions, op)) continue
+    previous[op] = (type === 'monotonic-writes' ? lastWrite : lastRead)[own]!
+    lastWrite[own] = op
+  }
+  const first = Int32Array.from({ length: size * 2 + 1 }, (_, node) => Math.max(0, node - size))
+  return { previous, first, seen: source }
+}
+
+class Observers {
+  private readonly pairs: Precedence
+  private readonly edges: Edges
+  /** The last session that each node was visible to. */
+  private readonly visibleTo: Int32Array
+  /** Whether each pair of writes has the order of their numbers. */
+  private readonly isAscending: boolean
+
+  constructor(
+    private readonly sessions: Sessions,
+    private readonly type: Guarantee,
+  ) {
+    this.pairs = pairsOf(sessions, type)
+    this.edges = edgesOf(this.pairs, new Implied())
+    this.visibleTo = new Int32Array(sessions.size * 2).fill(NONE)
+    this.isAscending =
+      type === 'monotonic-writes' || sessions.source.every((from, read) => from < read)
+  }
+
+  /** Checks the reads of one session. */
+  check(ops: Int32Array): Found {
+    const { source, size, transactions } = this.sessions
+    const order = new Implied()
+    /** By key, the writes that became visible since it was read, and the one that the last read returned. */
+    const fresh = new Map<number, number[]>()
+    for (const read of ops) {
+      const from = source[read]!
+      if (from < 0 && from !== INITIAL) continue
+      this.show(size + read, fresh)
+      const key = transactions.key[read]!
+      for (const write of fresh.get(key) ?? []) {
+        if (from === INITIAL) return { findings: [this.unseen(read, write)], total: 1 }
+        if (write !== from) order.add(write, from, read)
+      }
+      fresh.set(key, from === INITIAL ? [] : [from])
+    }
+    const ordered = order.from.subarray(0, order.length)
+    // Nearly always: no cycle without a step back.
+    if (this.isAscending && ordered.every((from, at) => from < order.to[at]!))
+      return { findings: [], total: 0 }
+    return this.cycles(order)
+  }
+
+  /** Makes visible all that comes before a node. */
+  private show(node: number, fresh: Map<number, number[]>): void {
+    const { previous, first, seen } = this.pairs
+    const { size, transactions, session } = this.sessions
+    const observer = session[node - size]!
+    const open = [node]
+    for (let one = open.pop(); one !== undefined; one = open.pop()) {
+      if (one < 0 || this.visibleTo[one] === observer) continue
+      this.visibleTo[one] = observer
+      open.push(previous[one]!)
+      for (let at = first[one]!; at < first[one + 1]!; at++) open.push(seen[at]!)
+      if (one >= size) continue
+      const known = fresh.get(transactions.key[one]!)
+      if (known === undefined) fresh.set(transactions.key[one]!, [one])
+      else known.push(one)
+    }
+  }
+
+  /** A read of the initial value although a write was visible to it. */
+  private unseen(read: number, by: number): Finding {
+    const steps = this.seenBy(read, by)
+    return { type: this.type, ops: [read, by, ...endsOf(steps)], steps, read, by }
+  }
+
+  /** How a write became visible to a read. */
+  private seenBy(read: number, write: number): readonly Step[] {
+    return this.stepsAlong(findPath(this.pairs, write, this.sessions.size + read)!, new Implied())
+  }
+
+  /** Cycles of the pairs and of an order that reads show. */
+  cycles(order: Implied): Found {
+    const { edges } = this
+    const known = edges.length
+    for (let at = 0; at < order.length; at++) edges.add(order.from[at]!, order.to[at]!, IMPLIED)
+    const { cycles, total } = cyclesOf(digraph(edges), most)
+    edges.length = known
+    const findings = cycles.map((cycle): Finding => {
+      const steps = this.stepsAlong([...cycle, cycle[0]!], order)
+      const reasons = steps
+        .filter(({ relation }) => relation === IMPLIED)
+        .flatMap(({ from, to, read }) => [to, read, ...endsOf(this.seenBy(read, from))])
+      return { type: this.type, ops: [...endsOf(steps), ...reasons], steps }
+    })
+    return { findings, total }
+  }
+
+  /** Steps between nodes as steps between operations. */
+  private stepsAlong(path: readonly number[], order: Implied): readonly Step[] {
+    const { size } = this.sessions
+    const steps: Step[] = []
+    for (const [at, next] of path.slice(1).entries()) {
+      const node = path[at]!
+      const [from, to] = [node % size, next % size]
+      const before = steps.at(-1)
+      if (from === to) continue
+      if (next >= size && node < size) steps.push({ from, to, relation: WR, read: to })
+      else if (this.pairs.previous[next] !== node) {
+        let pair = 0
+        while (order.from[pair] !== from || order.to[pair] !== to) pair++
+        steps.push({ from, to, relation: IMPLIED, read: order.read[pair]! })
+      } else if (before?.relation === PROCESS) steps[steps.length - 1] = { ...before, to }
+      else steps.push({ from, to, relation: PROCESS, read: NONE })
+    }
+    return steps
+  }
+}

@@ -1,0 +1,213 @@
+/**
+ * Sessions of transactions, or of single operations, with what each one read from which other one and what it wrote: what causal
+ * consistency and the levels below it are defined on. Program order is the order of the numbers within a session.
+ */
+import { NONE } from '../../core/history/typed-arrays.ts'
+import { cyclesOf } from '../../shared/cycles.ts'
+import { digraph, Edges } from '../../shared/graph.ts'
+import { IMPLIED, PROCESS, WR, WW } from '../../shared/relations.ts'
+import type { Implied } from './implied.ts'
+
+/** In place of a transaction: the state before all of them. */
+export const INITIAL = -2
+
+export interface SessionHistory {
+  readonly transactions: {
+    readonly size: number
+    readonly keys: number
+    /** The key and the transaction of each micro-operation. */
+    readonly key: Int32Array
+    readonly owner: Int32Array
+  }
+  /** 1 for the transactions that happened: the others have neither reads nor writes here. */
+  readonly happened: Uint8Array
+  readonly sessions: number
+  /** The session of each transaction that happened, its place in it from 0, and the one before it there, or NONE. */
+  readonly session: Int32Array
+  readonly place: Int32Array
+  readonly previous: Int32Array
+  /** The reads of a transaction are those from `firstRead[it]` on, before `firstRead[it + 1]`. */
+  readonly firstRead: Int32Array
+  /** The micro-operation of each read, and the other transaction whose version it saw, or INITIAL; negative if not known. */
+  readonly read: Int32Array
+  readonly source: Int32Array
+  /** The writes of a transaction are those from `firstWrite[it]` on, before `firstWrite[it + 1]`: the last one to each key. */
+  readonly firstWrite: Int32Array
+  readonly write: Int32Array
+}
+
+/** The session of each transaction, its place there and the transaction before it. @param process of each transaction */
+export const sessionsBy = (
+  process: Int32Array,
+  happened: Uint8Array,
+): Pick<SessionHistory, 'sessions' | 'session' | 'place' | 'previous'> => {
+  const session = new Int32Array(process.length).fill(NONE)
+  const place = new Int32Array(process.length)
+  const previous = new Int32Array(process.length).fill(NONE)
+  const known = new Map<number, number>()
+  const last: number[] = []
+  for (let one = 0; one < process.length; one++) {
+    if (happened[one] === 0) continue
+    let own = known.get(process[one]!)
+    if (own === undefined) {
+      own = last.push(NONE) - 1
+      known.set(process[one]!, own)
+    }
+    session[one] = own
+    const before = last[own]!
+    if (before !== NONE) {
+      previous[one] = before
+      place[one] = place[before]! + 1
+    }
+    last[own] = one
+  }
+  return { sessions: last.length, session, place, previous }
+}
+
+/** What comes right before each node of a graph. */
+export interface Precedence {
+  /** The node before each one in its session, or NONE. */
+  readonly previous: Int32Array
+  /** The others are those from `first[node]` on, before `first[node + 1]`, where they are not negative. */
+  readonly first: Int32Array
+  readonly seen: Int32Array
+}
+
+/** The order of sessions and reads. */
+export const orderOfReads = ({ previous, firstRead, source }: SessionHistory): Precedence => ({
+  previous,
+  first: firstRead,
+  seen: source,
+})
+
+/** The same with further pairs, which stand behind the others of their node. O(nodes + pairs) */
+export const withPairs = (order: Precedence, { length, from, to }: Implied): Precedence => {
+  if (length === 0) return order
+  const { previous, first, seen } = order
+  const extended = new Int32Array(first.length)
+  for (let at = 0; at < length; at++) extended[to[at]! + 1]!++
+  for (let node = 1; node < first.length; node++)
+    extended[node]! += extended[node - 1]! + first[node]! - first[node - 1]!
+  const next = extended.slice()
+  const all = new Int32Array(seen.length + length)
+  for (let node = 0; node < first.length - 1; node++)
+    for (let at = first[node]!; at < first[node + 1]!; at++) all[next[node]!++] = seen[at]!
+  for (let at = 0; at < length; at++) all[next[to[at]!]!++] = from[at]!
+  return { previous, first: extended, seen: all }
+}
+
+/** The order and further pairs as edges. O(nodes + pairs) */
+export const edgesOf = ({ previous, first, seen }: Precedence, pairs: Implied): Edges => {
+  const edges = new Edges(previous.length)
+  for (let node = 0; node < previous.length; node++) {
+    if (previous[node] !== NONE) edges.add(previous[node]!, node, PROCESS)
+    for (let at = first[node]!; at < first[node + 1]!; at++)
+      if (seen[at]! >= 0) edges.add(seen[at]!, node, WR)
+  }
+  for (let at = 0; at < pairs.length; at++)
+    if (pairs.to[at] !== INITIAL) edges.add(pairs.from[at]!, pairs.to[at]!, IMPLIED)
+  return edges
+}
+
+/** The nodes of a path with the fewest steps between sessions, or undefined. O(nodes + pairs) */
+export const findPath = (
+  { previous, first, seen }: Precedence,
+  from: number,
+  to: number,
+): readonly number[] | undefined => {
+  const after = new Int32Array(previous.length).fill(NONE)
+  after[to] = to
+  let frontier = [to]
+  while (frontier.length > 0) {
+    const reached: number[] = []
+    for (const start of frontier)
+      for (let node = start; ; node = previous[node]!) {
+        if (node === from) {
+          const path = [from]
+          while (path.at(-1) !== to) path.push(after[path.at(-1)!]!)
+          return path
+        }
+        for (let at = first[node]!; at < first[node + 1]!; at++) {
+          if (seen[at]! < 0 || after[seen[at]!] !== NONE) continue
+          after[seen[at]!] = node
+          reached.push(seen[at]!)
+        }
+        const before = previous[node]!
+        if (before === NONE || after[before] !== NONE) break
+        after[before] = node
+      }
+    frontier = reached
+  }
+  return undefined
+}
+
+/** One transaction comes before another one. */
+export interface Step {
+  readonly from: number
+  /** Or INITIAL: nothing comes before the initial state. */
+  readonly to: number
+  /** PROCESS, WR, WW or IMPLIED. */
+  readonly relation: number
+  /** Of WR the read that saw `from`; of IMPLIED the read of `to`'s version by a transaction that had seen `from`; else NONE. */
+  readonly read: number
+}
+
+/** The steps of a path of transactions, those in one session as one. @param shows whether a read saw a transaction */
+export const stepsAlong = (
+  history: SessionHistory,
+  pairs: Implied,
+  path: readonly number[],
+  shows = (read: number, one: number): boolean => history.source[read] === one,
+): readonly Step[] => {
+  const steps: Step[] = []
+  for (const [at, to] of path.slice(1).entries()) {
+    const step = stepBetween(history, pairs, path[at]!, to, shows)
+    const before = steps.at(-1)
+    if (step.relation === PROCESS && before?.relation === PROCESS)
+      steps[steps.length - 1] = { ...before, to }
+    else steps.push(step)
+  }
+  return steps
+}
+
+/** Why one transaction comes before another one; what was read says more than what it implies. O(pairs) */
+const stepBetween = (
+  { firstRead, previous }: SessionHistory,
+  pairs: Implied,
+  from: number,
+  to: number,
+  shows: (read: number, one: number) => boolean,
+): Step => {
+  for (let read = firstRead[to]!; read < firstRead[to + 1]!; read++)
+    if (shows(read, from)) return { from, to, relation: WR, read }
+  if (previous[to] === from) return { from, to, relation: PROCESS, read: NONE }
+  for (let at = 0; at < pairs.length; at++)
+    if (pairs.from[at] === from && pairs.to[at] === to) return impliedStep(pairs, at)
+  throw new Error(`no edge leads from ${from} to ${to}`)
+}
+
+export const impliedStep = ({ from, to, read }: Implied, at: number): Step => ({
+  from: from[at]!,
+  to: to[at]!,
+  relation: read[at] === NONE ? WW : IMPLIED,
+  read: read[at]!,
+})
+
+/** Cycles of sessions, reads and further pairs: at most so many, and how many there are. O(transactions + reads + pairs) */
+export const findCycles = (
+  history: SessionHistory,
+  pairs: Implied,
+  most: number,
+): { readonly cycles: readonly (readonly Step[])[]; readonly total: number } => {
+  const { previous } = history
+  const { cycles, total } = cyclesOf(digraph(edgesOf(orderOfReads(history), pairs)), most)
+  return {
+    cycles: cycles.map((cycle) => {
+      // Begins where a session is entered, so that no run of a session is cut in two.
+      const begin = cycle.findIndex((one, at) => previous[one] !== cycle.at(at - 1))
+      const turned = [...cycle.slice(begin), ...cycle.slice(0, begin)]
+      return stepsAlong(history, pairs, [...turned, turned[0]!])
+    }),
+    total,
+  }
+}

@@ -1,0 +1,244 @@
+/**
+ * Eventual consistency (Vogels, "Eventually Consistent", CACM 2009; Burckhardt, "Principles of Eventual
+ * Consistency", 2014): once all faults are healed and no update is pending, all replicas show the same state,
+ * and the acknowledged updates lead to it. The last reads of each replica count: of each node that the history
+ * names, else of each process.
+ *
+ * - `divergence`: two replicas show different states in the end.
+ * - `lost`: they agree, and an acknowledged update is missing.
+ * - `resurrected`: they agree on an element whose adds had all completed before an acknowledged remove was
+ *   invoked.
+ * - `phantom`: a read held what no update could have put there.
+ * - `duplicated`: a read held an element twice.
+ *
+ * The verdict is `unknown` if concurrent last reads of one replica differ, if an update of unknown outcome may
+ * explain a difference, if a fault was not healed, or if a replica was not read in the end.
+ *
+ * Jepsen's `set` and `set-full` check only the last of all reads, whichever node it came from. O(n log n) in
+ * operations and elements of reads, and O(nodes) for each element.
+ */
+import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
+import { type History, NEMESIS, OK } from '../../core/history/history.ts'
+import { appendTo } from '../../core/maps.ts'
+import { defineOptions } from '../../shared/checker-options.ts'
+import {
+  type Doubt,
+  defineChecker,
+  makeVerdict,
+  notReadInTheEnd,
+} from '../../shared/define-checker.ts'
+import { abbreviateList } from '../../shared/format.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { roundToThousandths } from '../../shared/quantiles.ts'
+import {
+  explainUnsettled,
+  findFinalReads,
+  findRest,
+  listNodes,
+  type ReplicaReads,
+} from '../../shared/quiescence.ts'
+import { Findings, type Shown } from './anomalies.ts'
+import { type Cells, type Order, UNSETTLED } from './cells.ts'
+import { RegisterCells } from './registers.ts'
+import { SetCells } from './sets.ts'
+
+export interface EventualOptions {
+  /** How long the system may take to converge; earlier reads do not count. 0 unless given. */
+  readonly graceMs?: number | undefined
+  /**
+   * Whether updates that did not overlap take effect in real-time order (the default), or in `any` order, as
+   * with clocks of replicas. `session`: a write to a register follows only what its own process had seen.
+   */
+  readonly order?: Order | undefined
+}
+
+export const eventualWith = ({ graceMs = 0, order = 'realtime' }: EventualOptions): Checker =>
+  defineChecker('eventual', (history, meter) => {
+    const rest = findRest(history)
+    const cells: Cells = isSet(history)
+      ? new SetCells(history, rest, order, meter)
+      : new RegisterCells(history, rest, order, meter)
+    const { time } = history.columns
+    const from = (rest < 0 ? 0 : time[rest]!) + graceMs * 1e6
+    const sites = findFinalReads(
+      history,
+      cells.reads,
+      ({ start }) => start > rest && time[start]! >= from,
+    )
+    const findings = new Findings(cells)
+    const open = explainUnsettled(history)
+    const settled = new ReplicaComparison(cells, listNodes(history), findings, meter)
+    if (open === undefined)
+      for (let key = 0; key < cells.keys; key++) settled.visit(key, sites.get(key))
+    const stats = {
+      ...makeStats(cells, findings),
+      ...measureConvergence(cells, settled.agreeing, rest),
+    }
+    const vacuous = cells.reads.length === 0 ? 'nothing was ever read' : undefined
+    return makeVerdict(findings.formatAnomalies(), [open, ...settled.reasons()], stats, vacuous)
+  })
+
+export const eventual: Checker = eventualWith({})
+
+/** Whether the history is one of sets: by its updates or, without any, by whether reads return lists. */
+const isSet = ({ fs, columns: { type, value, process } }: History): boolean =>
+  fs.includes('add') ||
+  fs.includes('remove') ||
+  (!fs.includes('write') &&
+    !fs.includes('cas') &&
+    type.some((one, at) => one === OK && process[at] !== NEMESIS && Array.isArray(value.at(at))))
+
+class ReplicaComparison {
+  /** Keys on which all replicas agree. */
+  readonly agreeing = new Map<number, readonly ReplicaReads[]>()
+  private readonly unread: string[] = []
+  private readonly unsettled: string[] = []
+  private readonly unresolved: string[] = []
+
+  constructor(
+    private readonly cells: Cells,
+    private readonly nodes: readonly string[],
+    private readonly findings: Findings,
+    private readonly meter: Meter,
+  ) {}
+
+  visit(key: number, sites: readonly ReplicaReads[] | undefined): void {
+    const { cells } = this
+    this.noteUnread(key, sites ?? [])
+    if (sites === undefined) return
+    cells.visit(key, sites)
+    let agree = true
+    for (const cell of cells.cellsOf(key)) {
+      this.meter.step()
+      if (!this.compare(cell, sites)) agree = false
+    }
+    if (agree) this.agreeing.set(key, sites)
+  }
+
+  reasons(): readonly (Doubt | undefined)[] {
+    const { unread, unsettled, unresolved } = this
+    const list = (names: readonly string[], why: string): string | undefined =>
+      names.length === 0 ? undefined : `${why}: ${abbreviateList(names)}`
+    return [
+      notReadInTheEnd(unread),
+      list(unsettled, 'concurrent last reads of one replica differ'),
+      list(unresolved, 'updates of unknown outcome may have come between reads that differ'),
+    ]
+  }
+
+  private noteUnread(key: number, sites: readonly ReplicaReads[]): void {
+    if (!this.cells.updated(key)) return
+    const name = this.cells.history.keys[key]
+    const of = name === undefined ? '' : `${name} `
+    if (this.nodes.length === 0 && sites.length === 0) this.unread.push(`${of}at any replica`)
+    for (const node of this.nodes)
+      if (!sites.some((site) => site.name === node)) this.unread.push(`${of}at ${node}`)
+  }
+
+  private compare(cell: number, sites: readonly ReplicaReads[]): boolean {
+    const { cells, findings } = this
+    const first = cells.state(cell, 0)
+    for (let site = 0; site < sites.length; site++) {
+      const state = cells.state(cell, site)
+      if (state !== UNSETTLED && state === first) continue
+      this.compareInPairs(cell, sites)
+      return false
+    }
+    if (!cells.possible(cell, first)) findings.noteWrongState(cell, first, sites)
+    return true
+  }
+
+  /** Compares the settled replicas in pairs: a third one must not hide what two of them show. */
+  private compareInPairs(cell: number, sites: readonly ReplicaReads[]): void {
+    const { cells, findings } = this
+    const settled = sites
+      .map((site, at): Shown => ({ site, state: cells.state(cell, at) }))
+      .filter(({ state }) => state !== UNSETTLED)
+    const pair = this.contradictoryPair(cell, settled)
+    if (pair !== undefined) {
+      findings.noteDivergence(cell, pair)
+      return
+    }
+    const wrong = settled.find(({ state }) => !cells.possible(cell, state))
+    if (wrong !== undefined) findings.noteWrongState(cell, wrong.state, [wrong.site])
+    else if (settled.length < sites.length) this.unsettled.push(cells.name(cell))
+    else this.unresolved.push(cells.name(cell))
+  }
+
+  /** Two replicas whose states differ although no update of unknown outcome can have come between their reads. */
+  private contradictoryPair(
+    cell: number,
+    settled: readonly Shown[],
+  ): readonly [Shown, Shown] | undefined {
+    const { cells } = this
+    const possible = ({ state }: Shown): boolean => cells.possible(cell, state)
+    const late = ({ state }: Shown): boolean => cells.late(cell, state)
+    for (const [at, one] of settled.entries()) {
+      const other = settled
+        .slice(at + 1)
+        .filter(({ state }) => state !== one.state)
+        .find((two) => !possible(one) || !possible(two) || !(late(one) || late(two)))
+      if (other !== undefined) return [one, other]
+    }
+    return undefined
+  }
+}
+
+const makeStats = (cells: Cells, findings: Findings): Stats => ({
+  attempted: cells.attempted,
+  acknowledged: cells.acknowledged,
+  reads: cells.reads.length,
+  ...findings.counts(),
+})
+
+export default {
+  summary: 'once writes stop, replicas agree on a state that includes every acknowledged update',
+  check: eventual,
+  configurable: defineOptions(
+    {
+      'grace-ms': {
+        type: 'integer',
+        summary: 'time for replicas to converge after the last update and fault',
+        unit: 'ms',
+        min: 0,
+        max: 86_400_000,
+        default: 0,
+      },
+      order: {
+        type: 'choice',
+        summary: 'order in which replicas may apply updates: that of real time, or any',
+        choices: ['realtime', 'any'],
+        default: 'realtime',
+      },
+    },
+    ({ 'grace-ms': graceMs, order }) => eventualWith({ graceMs, order }),
+  ),
+} satisfies CheckerPlugin
+
+/**
+ * How long the replicas took to agree after the history came to rest: until the invocation of the last read
+ * that did not show the final state, which is a lower bound.
+ */
+export const measureConvergence = (
+  cells: Cells,
+  agreeing: ReadonlyMap<number, readonly ReplicaReads[]>,
+  rest: number,
+): Stats => {
+  const { time } = cells.history.columns
+  if (!cells.history.timed || agreeing.size === 0) return {}
+  const byKey = new Map<number, number[]>()
+  cells.reads.forEach(({ start, key }, read) => {
+    if (start <= rest || !agreeing.has(key)) return
+    appendTo(byKey, key, read)
+  })
+  const from = rest < 0 ? 0 : time[rest]!
+  let until = from
+  for (const [key, reads] of byKey) {
+    cells.visit(key, agreeing.get(key)!)
+    for (const read of reads) {
+      const at = time[cells.reads[read]!.start]!
+      if (at > until && cells.differs(key, read)) until = at
+    }
+  }
+  return { convergenceMs: roundToThousandths((until - from) / 1e6) }
+}

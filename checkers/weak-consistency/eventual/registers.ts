@@ -1,0 +1,152 @@
+/** Registers as cells. The last value must be one whose write no acknowledged write certainly followed. */
+import { type History, NONE } from '../../core/history/history.ts'
+import { show } from '../../core/model.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { NEVER } from '../../shared/part.ts'
+import type { Read, ReplicaReads } from '../../shared/quiescence.ts'
+import { type Registers, registers } from '../../shared/registers/registers.ts'
+import { indicesWhere } from '../../shared/sorting.ts'
+import { Cells, type Contradiction, type Order, UNSETTLED } from './cells.ts'
+
+const settings = { initial: null, failedCas: 'drop', cas: true } as const
+
+/** The states are the versions of the registers. */
+export class RegisterCells extends Cells {
+  readonly reads: readonly Read[]
+  private readonly all: Registers
+  /** The version that each of `reads` returned. */
+  private readonly saw: Int32Array
+  private states: readonly number[] = []
+  /** With the order `session`: the versions that cannot be the last one. */
+  private readonly replaced: ReadonlyMap<number, Replacement>
+
+  constructor(history: History, restsFrom: number, order: Order, meter: Meter) {
+    const all = registers(history, settings)
+    const { start, end, key, observed, installed, versions } = all
+    super(history, order, versions.keys, versions.size, Array(versions.keys).keys())
+    this.all = all
+    meter.bytes += all.size * 24 + versions.bytes + versions.size * 21
+    for (let op = 0; op < all.size; op++) {
+      meter.step()
+      if (installed[op] === NONE) continue
+      this.noteUpdate(key[op]!, key[op]!, installed[op]!, start[op]!, end[op]!)
+    }
+    this.replaced = order === 'session' ? findReplaced(all, meter) : new Map()
+    const isRead = (op: number): boolean => installed[op] === NONE && observed[op] !== NONE
+    const reading = Int32Array.from(indicesWhere(all.size, isRead))
+    reading.sort((a, b) => end[a]! - end[b]!)
+    this.reads = Array.from(reading, (op) => ({ start: start[op]!, end: end[op]!, key: key[op]! }))
+    this.saw = reading.map((op) => observed[op]!)
+    this.reads.forEach((read, at) => {
+      meter.step()
+      const state = this.saw[at]!
+      if (read.end <= restsFrom) this.early[state] = 1
+      const first = this.first[state]!
+      if (state < this.keys || (first !== NONE && first < read.end)) return
+      const why = first === NONE ? 'it was never written' : 'its write began only later'
+      this.phantoms.push({ cell: read.key, state, read: at, why })
+    })
+  }
+
+  override possible(cell: number, state: number): boolean {
+    return super.possible(cell, state) && this.findReplacement(state) === undefined
+  }
+
+  /** A value that is written more than once may have returned. */
+  private findReplacement(state: number): Replacement | undefined {
+    return this.updates[state] === 1 && state >= this.keys ? this.replaced.get(state) : undefined
+  }
+
+  cellsOf(key: number): readonly number[] {
+    return [key]
+  }
+
+  visit(_: number, sites: readonly ReplicaReads[]): void {
+    this.states = sites.map(({ last }) => {
+      const first = this.saw[last[0]!]!
+      return last.every((read) => this.saw[read] === first) ? first : UNSETTLED
+    })
+  }
+
+  state(_: number, site: number): number {
+    return this.states[site]!
+  }
+
+  protected mayReturn(_: number, state: number): boolean {
+    return this.updates[state]! > 1
+  }
+
+  differs(_: number, read: number): boolean {
+    return this.saw[read] !== this.states[0]
+  }
+
+  name(cell: number): string {
+    return String(this.label(cell))
+  }
+
+  label(cell: number): string | number {
+    return this.history.keys[cell] ?? 'the register'
+  }
+
+  describeState(cell: number, state: number): string {
+    return `${this.name(cell)} = ${show(this.all.versions.value(state))}`
+  }
+
+  contradiction(cell: number, state: number): Contradiction | undefined {
+    if (state >= this.keys && this.first[state] === NONE) return undefined
+    const { history, all } = this
+    const { partner, process } = history.columns
+    const value = (version: number): string => show(all.versions.value(version))
+    const replacement = this.findReplacement(state)
+    if (replacement !== undefined) {
+      const { knew, write } = replacement
+      return {
+        type: 'lost',
+        updates: [this.first[state]!, all.start[knew]!, all.start[write]!],
+        why:
+          `process ${all.process[write]} had seen ${value(state)} before its write of ` +
+          `${value(all.installed[write]!)}, which was acknowledged at ${history.moment(all.end[write]!)}`,
+      }
+    }
+    const [before, acked] = [this.last[state]!, this.acked[cell]!]
+    const after =
+      before === NONE
+        ? 'and the register held that before the first write'
+        : `and began after every write of ${value(state)} was over (${history.moment(partner[before]!)})`
+    return {
+      type: 'lost',
+      updates: before === NONE ? [acked] : [before, acked],
+      why:
+        `process ${process[acked]}'s write of ${value(all.installed[all.start.indexOf(acked)]!)} was acknowledged at ` +
+        `${history.moment(partner[acked]!)} ${after}`,
+    }
+  }
+}
+
+/** The operations of one process, by their numbers in `Registers`: one that saw a version, and a later write. */
+interface Replacement {
+  readonly knew: number
+  readonly write: number
+}
+
+/** The versions that a process had read or written before one of its own writes was acknowledged. O(n). */
+const findReplaced = (all: Registers, meter: Meter): ReadonlyMap<number, Replacement> => {
+  const { key, process, end, observed, installed, versions } = all
+  const replaced = new Map<number, Replacement>()
+  /** By process and key: the next acknowledged write. */
+  const nextWrites = new Map<number, number>()
+  for (let op = all.size - 1; op >= 0; op--) {
+    meter.step()
+    if (end[op] === NEVER) continue
+    const session = process[op]! * versions.keys + key[op]!
+    const note = (version: number): void => {
+      const write = nextWrites.get(session)
+      if (write !== undefined && version !== NONE && version !== installed[write])
+        replaced.set(version, { knew: op, write })
+    }
+    note(installed[op]!)
+    if (installed[op] !== NONE) nextWrites.set(session, op)
+    note(observed[op]!)
+  }
+  return replaced
+}

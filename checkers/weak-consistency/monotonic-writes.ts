@@ -1,0 +1,16 @@
+/**
+ * Monotonic writes (Terry et al. 1994): a session that sees a write also sees the earlier writes of the same
+ * session. Only monotonic reads can show this, so both are checked. Sessions may see writes of different
+ * sessions in different orders; `causality/session-guarantees.ts` has the definition.
+ *
+ * Decided exactly in O(n · sessions) if each value of a key is written once.
+ */
+import type { CheckerPlugin } from '../core/checker.ts'
+import { defineLevel } from './causality/define-level.ts'
+import { checkGuarantee } from './causality/session-guarantees.ts'
+
+export default {
+  summary:
+    'a client that sees a session’s write also sees that session’s earlier writes; includes monotonic reads',
+  ...defineLevel(checkGuarantee('monotonic-writes')),
+} satisfies CheckerPlugin

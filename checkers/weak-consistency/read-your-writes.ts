@@ -1,0 +1,23 @@
+/**
+ * Read your writes (Terry et al. 1994): the reads of a session see its earlier writes. In each session, and for
+ * each key, a read after an own write w must return w or a value that is not the initial one and that the
+ * session had neither read nor written before w. It must never return a value that the session only wrote
+ * later.
+ *
+ * The formula of Viotti and Vukolić (2016) is weaker: it leaves the order of the writes to other guarantees, so
+ * that a session may write 1, then 2, and read 1.
+ *
+ * Decided exactly in O(n) if each value of a key is written once.
+ */
+import type { CheckerPlugin } from '../core/checker.ts'
+import { defineLevel } from './causality/define-level.ts'
+import { both } from './causality/finding.ts'
+import { findUnreadWrites } from './causality/own-reads.ts'
+import { findThinAir } from './causality/patterns.ts'
+
+export default {
+  summary: 'a session sees its own writes',
+  ...defineLevel((sessions, meter) =>
+    both(findThinAir(sessions), findUnreadWrites(sessions, meter)),
+  ),
+} satisfies CheckerPlugin

@@ -1,0 +1,52 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { unlimited } from '../../core/checker.ts'
+import { lines } from '../../testing/histories.ts'
+import { weakHistories } from '../../testing/weak-histories.ts'
+import { boundedStaleness } from '../bounded-staleness/index.ts'
+import { atLevel } from './at-level.ts'
+import { levels } from './levels.ts'
+
+const judge = (name: string, ...text: readonly string[]) => {
+  const { plugin } = levels.find((level) => level.name === name)!
+  return atLevel(name, plugin.check)(lines(...text), unlimited)
+}
+
+describe('a level that repeated values keep from deciding', () => {
+  const twice = ['0 invoke write 2', '0 ok write 2', '0 invoke write 2', '0 ok write 2']
+  test('is kept where a stronger one is', () => {
+    for (const { name } of levels)
+      expect(judge(name, ...twice, '0 invoke read', '0 ok read 2').valid).toBe(true)
+  })
+  test('is kept where the strongest is, also off the spectrum', () => {
+    const checker = atLevel('bounded-staleness', boundedStaleness({}))
+    const history = lines(...twice, '0 invoke read', '0 ok read 2')
+    expect(checker(history, unlimited).valid).toBe(true)
+  })
+  test('is broken where a weaker one is', () => {
+    const forgotten = ['1 invoke write 3', '1 ok write 3', '1 invoke read', '1 ok read null']
+    const read = ['2 invoke read', '2 ok read 2']
+    const verdict = judge('causal', ...twice, ...read, ...forgotten)
+    expect(verdict.valid).toBe(false)
+  })
+})
+
+test('no level says of repeated values what contradicts another', () => {
+  const histories = weakHistories({ operations: 7, unique: false, indeterminate: 2 })
+  fc.assert(
+    fc.property(histories, (history) => {
+      const said = new Map(
+        levels.map(({ name, plugin }) => [
+          name,
+          atLevel(name, plugin.check)(history, unlimited).valid,
+        ]),
+      )
+      for (const { name, implies } of levels)
+        for (const weaker of implies) {
+          if (said.get(name) === true) expect(said.get(weaker)).toBe(true)
+          if (said.get(weaker) === false) expect(said.get(name)).toBe(false)
+        }
+    }),
+    { seed: 20261121, numRuns: Number(process.env.SCHISM_RUNS ?? 300) },
+  )
+})

@@ -1,0 +1,108 @@
+/**
+ * Places a history of registers on the spectrum of consistency levels: the strongest levels that it satisfies
+ * and the weakest that it violates, each with a proof. A verdict on one level also decides those that it
+ * implies, so the strongest level is checked first, then the weakest and cheapest.
+ */
+import type { Anomaly, Checker, CheckerPlugin, Limits, Stats, Verdict } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import type { Model } from '../../core/model.ts'
+import casRegister from '../../models/cas-register.ts'
+import { makeVerdict } from '../../shared/define-checker.ts'
+import { type Level, levels, strongerThan, weakerThan } from './levels.ts'
+
+/** The checker, or why the model has none. */
+const spectrum = (model: Model): Checker | string =>
+  model.registers === undefined
+    ? `only histories of registers can be placed, and the model ${model.name} is none`
+    : placed(model)
+
+const placed =
+  (model: Model): Checker =>
+  (history, limits) =>
+    new Placement(model, history, limits).verdict()
+
+class Placement {
+  private readonly known = new Map<string, Verdict['valid']>()
+  /** The verdicts of the levels that were judged. */
+  private readonly verdicts = new Map<string, Verdict>()
+
+  constructor(
+    private readonly model: Model,
+    private readonly history: History,
+    private readonly limits: Limits,
+  ) {}
+
+  verdict(): Verdict {
+    const [strongest, ...others] = levels
+    this.judge(strongest!)
+    for (const level of others.toReversed()) this.judge(level)
+    const broken = this.weakestBroken()
+    const proofs = broken
+      .flatMap((level) => this.proofs(level))
+      .toSorted((a, b) => a.ops.length - b.ops.length)
+    return makeVerdict(proofs, this.reasons(), this.stats(broken), undefined)
+  }
+
+  private judge(level: Level): void {
+    if (this.known.has(level.name)) return
+    const checker = level.plugin.against(this.model)
+    const verdict: Verdict =
+      typeof checker === 'string'
+        ? { valid: 'unknown', reason: checker }
+        : checker(this.history, this.limits)
+    this.verdicts.set(level.name, verdict)
+    this.known.set(level.name, verdict.valid)
+    if (verdict.valid === true)
+      for (const weaker of weakerThan(level)) this.known.set(weaker.name, true)
+    if (verdict.valid === false)
+      for (const stronger of strongerThan(level)) this.known.set(stronger.name, false)
+  }
+
+  private is(name: string, valid: Verdict['valid']): boolean {
+    return this.known.get(name) === valid
+  }
+
+  private strongestKept(): readonly Level[] {
+    return levels.filter(
+      (level) =>
+        this.is(level.name, true) && !strongerThan(level).some(({ name }) => this.is(name, true)),
+    )
+  }
+
+  private weakestBroken(): readonly Level[] {
+    return levels.filter(
+      (level) =>
+        this.is(level.name, false) && !weakerThan(level).some(({ name }) => this.is(name, false)),
+    )
+  }
+
+  private proofs({ name }: Level): readonly Anomaly[] {
+    const verdict = this.verdicts.get(name)
+    if (verdict?.valid !== false) return []
+    const [shortest] = verdict.anomalies.toSorted((a, b) => a.ops.length - b.ops.length)
+    return [{ ...shortest!, summary: `not ${name}: ${shortest!.summary}` }]
+  }
+
+  private stats(broken: readonly Level[]): Stats {
+    const undecided = levels.filter(({ name }) => this.is(name, 'unknown'))
+    const names = (of: readonly Level[]): string => of.map(({ name }) => name).join(', ')
+    return {
+      strongest: names(this.strongestKept()) || 'none',
+      weakestBroken: names(broken) || 'none',
+      ...(undecided.length === 0 ? {} : { undecided: names(undecided) }),
+    }
+  }
+
+  private reasons(): readonly string[] {
+    return [...this.verdicts].flatMap(([name, verdict]) =>
+      verdict.valid === 'unknown' ? [`${name}: ${verdict.reason}`] : [],
+    )
+  }
+}
+
+export default {
+  summary:
+    'the strongest consistency levels that the history satisfies, and the weakest that it violates',
+  check: placed(casRegister),
+  against: spectrum,
+} satisfies CheckerPlugin

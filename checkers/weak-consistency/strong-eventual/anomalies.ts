@@ -1,0 +1,95 @@
+/**
+ * Puts each kind of anomaly of replicas into one sentence, and names the fewest operations that prove it. That a
+ * state is wrong is proved by the read and all updates that it names; the read that names fewest is shown.
+ */
+import type { Anomaly } from '../../core/checker.ts'
+import { canonical, show } from '../../core/model.ts'
+import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
+import type { Crdt } from './crdts.ts'
+import type { Replicas, Snapshot } from './replicas.ts'
+import type { Reversal } from './timestamps.ts'
+
+export class AnomalyFormatter {
+  constructor(private readonly replicas: Replicas) {}
+
+  formatDivergence(found: readonly (readonly [Snapshot, Snapshot])[]): Anomaly | undefined {
+    const [example] = found
+    if (example === undefined) return undefined
+    const [one, other] = example
+    const which = one.ids === undefined ? one.version : `{${abbreviateList(this.names(one))}}`
+    const summary =
+      `${pluralize(found.length, 'read')} of the same updates as an earlier one ${found.length === 1 ? 'shows' : 'show'} ` +
+      `another state: with ${which}, ${this.saw(one)}, and ${this.saw(other)}`
+    return makeAnomaly(this.replicas.history, 'divergence', summary, [one.start, other.start])
+  }
+
+  formatPhantom(found: readonly Snapshot[]): Anomaly | undefined {
+    const [read] = found
+    if (read === undefined) return undefined
+    const id = this.replicas.phantomOf(read)!
+    const why =
+      this.replicas.startOf(id) < 0 ? 'no update with that id was ever made' : 'it began only later'
+    const summary =
+      `${pluralize(found.length, 'read')} with an update that was not there: ${this.who(read)} named ` +
+      `${show(this.replicas.name(id))}, but ${why}`
+    return makeAnomaly(this.replicas.history, 'phantom', summary, [read.start])
+  }
+
+  formatWrongState(found: readonly Snapshot[], crdt: Crdt): Anomaly | undefined {
+    if (found.length === 0) return undefined
+    const read = found.reduce((a, b) => (b.ids!.length < a.ids!.length ? b : a))
+    const expected = crdt.expected(this.replicas.knownUpdates(read)!)
+    const starts = Array.from(read.ids!, (id) => this.replicas.startOf(id))
+    const summary =
+      `${pluralize(found.length, 'read')} of a state that the updates do not lead to: ${this.saw(read)}, but ` +
+      `with the updates {${abbreviateList(this.names(read))}} the ${crdt.name} is ${expected.description}`
+    return makeAnomaly(this.replicas.history, 'wrong-state', summary, [...starts, read.start])
+  }
+
+  formatUndelivered(found: readonly (readonly [number, Snapshot])[]): Anomaly | undefined {
+    const [example] = found
+    if (example === undefined) return undefined
+    const [start, read] = example
+    const { history } = this.replicas
+    const { process, partner, f } = history.columns
+    const summary =
+      `${pluralize(found.length, 'acknowledged update')} not delivered to a replica in the end: process ` +
+      `${process[start]}'s ${history.fs[f[start]!]} was acknowledged at ${history.moment(partner[start]!)}, and ` +
+      `${this.who(read)} did not name it`
+    return makeAnomaly(this.replicas.history, 'undelivered', summary, [start, read.start])
+  }
+
+  formatReversal(found: readonly Reversal[]): Anomaly | undefined {
+    const [example] = found
+    if (example === undefined) return undefined
+    const { history } = this.replicas
+    const { process, partner } = history.columns
+    const { earlier, later } = example
+    const { read } = earlier
+    const describe = ({ update }: Reversal['later']): string =>
+      `${update.f} ${show(update.id)} (timestamp ${canonical(update.fields.timestamp)})`
+    const summary =
+      `${pluralize(found.length, 'update')} with a timestamp that is not later than that of an update before: ` +
+      `process ${process[later.start]}'s ${describe(later)}, acknowledged at ${history.moment(partner[later.start]!)}, ` +
+      `came after ${describe(earlier)}, which it had ${read === undefined ? 'made' : 'read'}, and loses against it`
+    const ops = [earlier.start, ...(read === undefined ? [] : [read.start]), later.start]
+    return makeAnomaly(history, 'reversed-timestamps', summary, ops)
+  }
+
+  private names({ ids }: Snapshot): readonly string[] {
+    return Array.from(ids!, (id) => show(this.replicas.name(id)))
+  }
+
+  private saw(read: Snapshot): string {
+    return `${this.who(read)} read ${canonical(read.state)}`
+  }
+
+  private who({ start, end }: Snapshot): string {
+    const { history } = this.replicas
+    const node = history.nodeName(start)
+    return (
+      `process ${history.columns.process[start]}${node === undefined ? '' : ` at ${node}`}, ` +
+      `reading at ${history.moment(end)},`
+    )
+  }
+}

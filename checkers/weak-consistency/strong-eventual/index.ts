@@ -1,0 +1,130 @@
+/**
+ * Strong eventual consistency (Shapiro, Preguiça, Baquero, Zawirski: "Conflict-free Replicated Data Types", SSS
+ * 2011, definition 2.3): replicas that have received the same updates have the same state at every moment, and
+ * every acknowledged update is delivered to all of them eventually.
+ *
+ * An update is any operation but `read`. Its value is its id, or an object with one (`{"id": 7, "value":
+ * "a"}`), to which its completion may add what the replica chose, such as a timestamp. A read completes with
+ * `{"updates": …, "state": …}`: the delivered updates, as a list of ids or a version vector (an object), and
+ * the state.
+ *
+ * - `divergence`: two reads name the same updates and show different states.
+ * - `phantom`: a read names an update that was not invoked before, or failed.
+ * - `undelivered`: a last read of a replica, after the history came to rest, does not name an acknowledged
+ *   update.
+ * - `wrong-state`, with a data type (`crdts.ts`): the state does not follow from the updates named.
+ * - `reversed-timestamps`, with a data type in which the latest update wins: an update has a timestamp that is not later
+ *   than that of an update which its replica had, so it is lost although it came later.
+ *
+ * Version vectors are checked for divergence only. States are compared as JSON, so lists are ordered unless the
+ * data type is a set. O(n log n) in the operations and the ids that reads name.
+ */
+import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
+import { canonical } from '../../core/model.ts'
+import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { explainUnsettled, findFinalReads, findRest } from '../../shared/quiescence.ts'
+import { AnomalyFormatter } from './anomalies.ts'
+import type { Crdt } from './crdts.ts'
+import { Replicas, type Snapshot } from './replicas.ts'
+import { findReversals } from './timestamps.ts'
+
+export interface StrongEventualOptions {
+  /** The data type; without it only equality is checked. */
+  readonly crdt?: Crdt
+}
+
+export const strongEventualWith = ({ crdt }: StrongEventualOptions): Checker =>
+  definePerKeyChecker('strong-eventual', (history, meter) => {
+    const replicas = new Replicas(history, meter, crdt)
+    const formatter = new AnomalyFormatter(replicas)
+    const divergent = findDivergences(replicas, meter, crdt?.canonical ?? canonical)
+    const phantom = replicas.snapshots.filter((read) => replicas.phantomOf(read) !== undefined)
+    const { wrong, judged } = findWrongStates(replicas, meter, crdt)
+    const reversals = findReversals(replicas, meter, crdt)
+    const undelivered =
+      explainUnsettled(history) === undefined ? findUndelivered(replicas, meter) : []
+    const stats: Stats = {
+      ...{ updates: replicas.updates, reads: replicas.snapshots.length },
+      ...{ divergent: divergent.length, phantom: phantom.length },
+      ...{ undelivered: undelivered.length, wrongState: wrong.length },
+      ...(crdt === undefined ? {} : { judgedStates: judged, reversedTimestamps: reversals.length }),
+    }
+    return makeVerdict(
+      [
+        formatter.formatDivergence(divergent),
+        formatter.formatPhantom(phantom),
+        crdt === undefined ? undefined : formatter.formatWrongState(wrong, crdt),
+        formatter.formatReversal(reversals),
+        formatter.formatUndelivered(undelivered),
+      ],
+      [],
+      stats,
+      replicas.snapshots.length === 0 ? 'nothing was ever read' : undefined,
+    )
+  })
+
+export const strongEventual: Checker = strongEventualWith({})
+
+/** Reads that differ from the first one with the same updates, each with that one. */
+const findDivergences = (
+  { snapshots }: Replicas,
+  meter: Meter,
+  asText: (state: unknown) => string,
+): readonly (readonly [Snapshot, Snapshot])[] => {
+  const first = new Map<string, { readonly read: Snapshot; readonly state: string }>()
+  const found: (readonly [Snapshot, Snapshot])[] = []
+  for (const read of snapshots) {
+    meter.poll()
+    const state = asText(read.state)
+    const known = first.get(read.version)
+    if (known === undefined) first.set(read.version, { read, state })
+    else if (known.state !== state) found.push([known.read, read])
+    meter.bytes += read.version.length + state.length
+  }
+  return found
+}
+
+const findWrongStates = (
+  replicas: Replicas,
+  meter: Meter,
+  crdt: Crdt | undefined,
+): { readonly wrong: readonly Snapshot[]; readonly judged: number } => {
+  if (crdt === undefined) return { wrong: [], judged: 0 }
+  let judged = 0
+  const wrong = replicas.snapshots.filter((read) => {
+    meter.poll()
+    const updates = replicas.knownUpdates(read)
+    if (updates === undefined) return false
+    judged++
+    return !crdt.expected(updates).allows(read.state)
+  })
+  return { wrong, judged }
+}
+
+/** Acknowledged updates that a last read does not name, each with this read. */
+const findUndelivered = (
+  replicas: Replicas,
+  meter: Meter,
+): readonly (readonly [update: number, read: Snapshot])[] => {
+  const { history, snapshots } = replicas
+  const rest = findRest(history)
+  const acknowledged = replicas.acknowledged()
+  const found: (readonly [number, Snapshot])[] = []
+  const sites = findFinalReads(history, snapshots, ({ start }) => start > rest)
+  for (const { last } of [...sites.values()].flat()) {
+    const reads = last.map((at) => snapshots[at]!)
+    if (reads.some(({ ids }) => ids === undefined)) continue
+    const named = new Set(reads.flatMap(({ ids }) => [...ids!]))
+    for (const id of acknowledged) {
+      meter.step()
+      if (!named.has(id)) found.push([replicas.startOf(id), reads.at(-1)!])
+    }
+  }
+  return found
+}
+
+export default {
+  summary: 'replicas that have received the same updates have the same state',
+  check: strongEventual,
+} satisfies CheckerPlugin

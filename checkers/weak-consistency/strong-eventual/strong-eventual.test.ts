@@ -1,0 +1,279 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import type { History, Operation } from '../../core/history/history.ts'
+import { lines } from '../../testing/histories.ts'
+import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
+import { replicated, same } from '../../testing/replicas.ts'
+import { type Crdt, crdts } from './crdts.ts'
+import { strongEventual, strongEventualWith } from './index.ts'
+
+const numRuns = Number(process.env.SCHISM_RUNS ?? 400)
+const typeNamed = (wanted: string): Crdt => crdts.find(({ name }) => name === wanted)!
+const gCounter = typeNamed('g-counter')
+const orSet = typeNamed('or-set')
+const lwwRegister = typeNamed('lww-register')
+
+const seed = 20261121
+const found = (verdict: Verdict): readonly Anomaly[] =>
+  verdict.valid === false ? verdict.anomalies : []
+const update = (process: number, f: string, value: object, chosen: object = {}): string[] => [
+  `${process} invoke ${f} ${JSON.stringify(value)}`,
+  `${process} ok ${f} ${JSON.stringify(chosen)}`,
+]
+const read = (process: number, updates: unknown, state: unknown): string[] => [
+  `${process} invoke read`,
+  `${process} ok read ${JSON.stringify({ updates, state })}`,
+]
+
+describe('without a data type', () => {
+  test('reads of the same updates in any order that show the same state are valid', () => {
+    const text = ['0 invoke add 1', '0 ok add 1', '1 invoke add 2', '1 ok add 2']
+    const reads = [...read(0, [1, 2], { a: 1, b: 2 }), ...read(1, [2, 1], { b: 2, a: 1 })]
+    expect(strongEventual(lines(...text, ...reads), unlimited).valid).toBe(true)
+  })
+
+  // Shapiro et al., SSS 2011, definition 2.3, "strong convergence".
+  test('reads of the same updates that show different states have diverged', () => {
+    const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [1], 'b')]
+    expect(found(strongEventual(lines(...text), unlimited))).toMatchObject([
+      {
+        type: 'divergence',
+        ops: [2, 4],
+        summary:
+          '1 read of the same updates as an earlier one shows another state: with {1}, process 0, reading at ' +
+          'event 3, read "a", and process 1, reading at event 5, read "b"',
+      },
+    ])
+  })
+
+  test('version vectors name updates as well', () => {
+    const text = [...read(0, { n1: 2, n2: 1 }, 'a'), ...read(1, { n2: 1, n1: 2 }, 'b')]
+    expect(found(strongEventual(lines(...text), unlimited))[0]?.type).toBe('divergence')
+  })
+
+  test('an update that nobody made, or that failed, is a phantom', () => {
+    const failed = ['0 invoke add 1', '0 fail add 1']
+    for (const text of [[], failed])
+      expect(found(strongEventual(lines(...text, ...read(1, [1], 0)), unlimited))).toMatchObject([
+        { type: 'phantom', ops: [text.length] },
+      ])
+  })
+
+  test('an acknowledged update that a replica does not name in the end is undelivered', () => {
+    const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [], 'b')]
+    expect(found(strongEventual(lines(...text), unlimited))).toMatchObject([
+      { type: 'undelivered', ops: [0, 4] },
+    ])
+  })
+
+  test('reads of another shape, and ids that are not unique, cannot be judged', () => {
+    const judged = (...text: readonly string[]) => strongEventual(lines(...text), unlimited)
+    expect(judged('0 invoke read', '0 ok read 1')).toMatchObject({
+      reason:
+        'strong-eventual cannot read this history: the read 0 completed without {"updates", "state"}',
+    })
+    expect(judged('0 invoke add 1', '1 invoke add 1')).toMatchObject({
+      reason:
+        'strong-eventual cannot read this history: operation 1: the id 1 is that of operation 0 as well',
+    })
+  })
+})
+
+describe('of a data type', () => {
+  const judge = (crdt: Crdt, ...text: readonly string[]): Verdict =>
+    strongEventualWith({ crdt })(lines(...text), unlimited)
+
+  // RR-7506, §3.3.5, figure 14: the add that a concurrent remove had not observed wins.
+  test('an or-set keeps the add that a concurrent remove had not observed', () => {
+    const text = [
+      ...update(0, 'add', { id: 'a', value: 1 }),
+      ...update(1, 'add', { id: 'b', value: 1 }),
+      ...update(0, 'remove', { id: 'r', value: 1 }, { observed: ['a'] }),
+    ]
+    const ids = ['a', 'b', 'r']
+    expect(judge(orSet, ...text, ...read(0, ids, [1]), ...read(1, ids, [1])).valid).toBe(true)
+    expect(found(judge(orSet, ...text, ...read(0, ids, []), ...read(1, ids, [])))).toMatchObject([
+      {
+        type: 'wrong-state',
+        ops: [0, 2, 4, 6],
+        summary:
+          '2 reads of a state that the updates do not lead to: process 0, reading at event 7, read [], but ' +
+          'with the updates {"a", "b", "r"} the or-set is {1}',
+      },
+    ])
+  })
+
+  test('equal timestamps leave the choice, but all replicas must choose the same', () => {
+    const write = (process: number, value: number) =>
+      update(process, 'write', { id: `w${value}`, value, timestamp: 5 })
+    const text = [...write(0, 1), ...write(1, 2)]
+    const ids = ['w1', 'w2']
+    for (const value of [1, 2])
+      expect(judge(lwwRegister, ...text, ...read(0, ids, value)).valid).toBe(true)
+    const verdict = judge(
+      typeNamed('lww-register'),
+      ...text,
+      ...read(0, ids, 1),
+      ...read(1, ids, 2),
+    )
+    expect(found(verdict).map(({ type }) => type)).toEqual(['divergence'])
+    expect(found(judge(lwwRegister, ...text, ...read(0, ids, 3)))[0]?.summary).toContain(
+      'the lww-register is 1 or 2',
+    )
+  })
+
+  // RR-7506, section 3.2.1: timestamps agree with causal order. A clock that was set back breaks this.
+  test('an update whose timestamp is not later than that of one that its client knew is lost', () => {
+    const write = (process: number, id: string, timestamp: number) =>
+      update(process, 'write', { id, value: id }, { timestamp })
+    const own = [...write(0, 'a', 7), ...write(0, 'b', 3)]
+    expect(found(judge(lwwRegister, ...own, ...read(0, ['a', 'b'], 'a')))).toMatchObject([
+      {
+        type: 'reversed-timestamps',
+        ops: [0, 2],
+        summary:
+          '1 update with a timestamp that is not later than that of an update before: process 0\'s write "b" ' +
+          '(timestamp 3), acknowledged at event 3, came after write "a" (timestamp 7), which it had made, and loses ' +
+          'against it',
+      },
+    ])
+    const other = [...write(0, 'a', 7), ...read(1, ['a'], 'a'), ...write(1, 'b', 3)]
+    expect(found(judge(lwwRegister, ...other))).toMatchObject([{ ops: [0, 2, 4] }])
+    expect(
+      judge(
+        typeNamed('lww-register'),
+        ...write(0, 'a', 7),
+        ...write(1, 'b', 3),
+        ...read(0, [], null),
+      ),
+    ).toMatchObject({
+      stats: { reversedTimestamps: 0 },
+    })
+  })
+
+  test('timestamps are compared as numbers, beyond 2^53 as well', () => {
+    const [early, late] = ['9007199254740992', '9007199254740993']
+    for (const timestamps of [
+      [early, late],
+      ['9', '10'],
+      [9, late],
+      [
+        [1, early],
+        [1, late],
+      ],
+    ]) {
+      const text = timestamps.flatMap((timestamp, at) =>
+        update(at, 'write', { id: at, value: at, timestamp }),
+      )
+      expect(judge(lwwRegister, ...text, ...read(0, [0, 1], 1)).valid).toBe(true)
+      expect(judge(lwwRegister, ...text, ...read(0, [0, 1], 0)).valid).toBe(false)
+    }
+  })
+
+  test('a state is not judged while the part of the replica in an update is unknown', () => {
+    const text = ['0 invoke write {"id":1,"value":7}', '0 info write {"id":1,"value":7}']
+    expect(judge(lwwRegister, ...text, ...read(1, [1], 8))).toMatchObject({
+      valid: true,
+      stats: { judgedStates: 0 },
+    })
+  })
+
+  test('updates of another type cannot be judged', () => {
+    expect(judge(gCounter, '0 invoke remove {"id":1}')).toMatchObject({
+      reason:
+        'strong-eventual cannot read this history: operation 0: f "remove": expected read, increment',
+    })
+  })
+})
+
+/** The definition, read by read and pair by pair. */
+const divergent = (history: History): boolean => {
+  const reads = [...history.operations()].filter(({ invoke }) => invoke.f === 'read')
+  const value = ({ completion }: Operation) =>
+    completion!.value as { updates: readonly number[]; state: unknown }
+  return reads.some((a) =>
+    reads.some(
+      (b) =>
+        same(value(a).updates) === same(value(b).updates) &&
+        same(value(a).state) !== same(value(b).state),
+    ),
+  )
+}
+
+const undelivered = (history: History): boolean => {
+  const all = [...history.operations()]
+  const rest = all.findLastIndex(({ invoke: { f } }) => f !== 'read')
+  return [0, 1, 2].some((node) => {
+    const last = all.slice(rest + 1).findLast(({ invoke }) => invoke.node === `n${node}`)
+    if (last === undefined) return false
+    const { updates } = last.completion!.value as { updates: readonly number[] }
+    return all.some(
+      ({ invoke, outcome }) =>
+        invoke.f !== 'read' &&
+        outcome === 'ok' &&
+        !updates.includes((invoke.value as { id: number }).id),
+    )
+  })
+}
+
+/** Each update against all that its client had made or read before, pair by pair. */
+const reversed = (history: History, { updates }: Crdt): boolean => {
+  const all = [...history.operations()]
+  const stampOf = ({ completion }: Operation) =>
+    (completion!.value as { timestamp: readonly [number, number] }).timestamp
+  const isUpdate = ({ invoke: { f }, outcome }: Operation) => f !== 'read' && outcome === 'ok'
+  const idOf = ({ invoke }: Operation) => (invoke.value as { id: number }).id
+  const entryOf = ({ invoke }: Operation) => (invoke.value as { entry: string }).entry
+  return all.some((later, at) => {
+    if (!isUpdate(later) || !updates[later.invoke.f]!.includes('timestamp')) return false
+    const before = all.slice(0, at).filter(({ invoke }) => invoke.process === later.invoke.process)
+    const seen = before.flatMap((one) =>
+      one.invoke.f === 'read'
+        ? (one.completion!.value as { updates: readonly number[] }).updates
+        : [idOf(one)],
+    )
+    return all.some((earlier) => {
+      if (!isUpdate(earlier) || !seen.includes(idOf(earlier))) return false
+      const [[a, b], [c, d]] = [stampOf(earlier), stampOf(later)]
+      return entryOf(earlier) === entryOf(later) && (a > c || (a === c && b >= d))
+    })
+  })
+}
+
+describe.each(crdts)('on random histories of a $name', (crdt) => {
+  test('exactly the wrong states are found, and every proof is minimal', () => {
+    fc.assert(
+      fc.property(replicated(crdt.name), ({ history, wrong }) => {
+        const check = strongEventualWith({ crdt })
+        const verdict = check(history, unlimited)
+        const types = found(verdict).map(({ type }) => type)
+        const judged = [...history.operations()].filter(
+          ({ invoke, completion }) => invoke.f === 'read' && isJudged(history, completion!.value),
+        )
+        const expected = judged.filter(({ invoke }) => wrong.has(invoke.index))
+        if (verdict.stats !== undefined) {
+          expect(verdict.stats.judgedStates).toBe(judged.length)
+          expect(verdict.stats.wrongState).toBe(expected.length)
+        }
+        expect(types.includes('divergence')).toBe(divergent(history))
+        expect(types.includes('undelivered')).toBe(undelivered(history))
+        expect(types.includes('reversed-timestamps')).toBe(reversed(history, crdt))
+        expectMinimalProofs(history, check)
+      }),
+      { numRuns, seed },
+    )
+  })
+
+  const isJudged = (history: History, value: unknown): boolean =>
+    (value as { updates: readonly number[] }).updates.every((id) =>
+      [...history.operations()].some(
+        ({ invoke, completion }) =>
+          (invoke.value as { id?: number } | null)?.id === id &&
+          (completion!.type === 'ok' ||
+            (crdt.updates[invoke.f] ?? []).every((field) =>
+              Object.hasOwn(invoke.value as object, field),
+            )),
+      ),
+    )
+})

@@ -1,0 +1,68 @@
+/**
+ * Timestamps that decide which update wins must agree with causal order: an update is later than all that its replica
+ * had (Shapiro et al., RR-7506, section 3.2.1). Otherwise an acknowledged update disappears, although all replicas agree.
+ * What a client was acknowledged or read at a node, the node had; only that is used.
+ */
+import { NEMESIS, NONE, OK } from '../../core/history/history.ts'
+import type { Meter } from '../../shared/limits.ts'
+import { type Crdt, compareTimestamps, type Update } from './crdts.ts'
+import type { Replicas, Snapshot } from './replicas.ts'
+
+/** An update that a client knew, and the read that showed it if it was not the client's own. */
+interface Known {
+  readonly update: Update
+  readonly start: number
+  readonly read: Snapshot | undefined
+}
+
+/** An update whose timestamp is not later than that of one that its client knew. */
+export interface Reversal {
+  readonly earlier: Known
+  readonly later: Omit<Known, 'read'>
+}
+
+/** O(ids that reads name). */
+export const findReversals = (
+  replicas: Replicas,
+  meter: Meter,
+  crdt: Crdt | undefined,
+): readonly Reversal[] => {
+  if (crdt === undefined || !Object.values(crdt.updates).some(hasTimestamp)) return []
+  const { history } = replicas
+  const { type, process, partner } = history.columns
+  const reads = new Map(replicas.snapshots.map((read) => [read.end, read]))
+  const found: Reversal[] = []
+  /** By client, node and entry: the known update with the latest timestamp. */
+  const latest = new Map<string, Known>()
+  const placeOf = (end: number, { fields }: Update): string =>
+    JSON.stringify([process[end], history.nodeName(partner[end]!), fields.entry])
+  const learn = (end: number, known: Known): void => {
+    const place = placeOf(end, known.update)
+    const before = latest.get(place)
+    if (before === undefined || compare(known, before) > 0) latest.set(place, known)
+  }
+  for (let end = 0; end < history.length; end++) {
+    meter.step()
+    if (process[end] === NEMESIS || type[end] !== OK || partner[end] === NONE) continue
+    const read = reads.get(end)
+    for (const id of read?.ids ?? []) {
+      meter.step()
+      const update = replicas.updateOf(id)
+      if (update !== undefined) learn(end, { update, start: replicas.startOf(id), read })
+    }
+    const start = partner[end]!
+    const id = read === undefined ? replicas.idAt(start) : undefined
+    const update = id === undefined ? undefined : replicas.updateOf(id)
+    if (update === undefined) continue
+    const own = { update, start, read: undefined }
+    const earlier = latest.get(placeOf(end, update))
+    if (earlier !== undefined && compare(own, earlier) <= 0) found.push({ earlier, later: own })
+    learn(end, own)
+  }
+  return found
+}
+
+const hasTimestamp = (fields: readonly string[]): boolean => fields.includes('timestamp')
+
+const compare = (a: Known, b: Known): number =>
+  compareTimestamps(a.update.fields.timestamp, b.update.fields.timestamp)

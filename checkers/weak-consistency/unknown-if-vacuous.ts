@@ -1,0 +1,37 @@
+/** Without successful reads every order of the writes is legal, so the verdict is unknown instead of valid. */
+import type { Checker } from '../core/checker.ts'
+import { type History, INFO, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
+import type { Model } from '../core/model.ts'
+import { explainNoSuccess } from '../run/stats.ts'
+import { getRecorded, readOperation } from '../shared/part.ts'
+
+/** Makes a checker answer `unknown` instead of valid where no operation of the history shows a state. */
+export const unknownIfVacuous = (check: Checker, model: Model): Checker =>
+  Object.assign<Checker, Checker>((history, limits) => {
+    const verdict = check(history, limits)
+    if (verdict.valid !== true || asks(history, model)) return verdict
+    const reason = explainNoSuccess(history) ?? 'no operation completed that shows what was there'
+    return { ...verdict, valid: 'unknown', reason: `vacuous: ${reason}`, code: 'vacuous' }
+  }, check)
+
+/** Whether the answer to some operation could have been wrong. O(operations before the first such one) */
+const asks = (history: History, model: Model): boolean => {
+  const { type, process, partner } = history.columns
+  for (let position = 0; position < history.length; position++) {
+    if (type[position] !== INVOKE || process[position] === NEMESIS) continue
+    if (partner[position] === NONE || type[partner[position]!] === INFO) continue
+    const op = readOperation(history, model, position)
+    if (op !== undefined && mayBeWrong(history, model, position, op)) return true
+  }
+  return false
+}
+
+/** Whether an operation that happened shows more than that: by what it answered, or because it is not always possible. */
+const mayBeWrong = (history: History, model: Model, position: number, op: unknown): boolean => {
+  if (model.pure(op)) return true
+  const silent = { ...getRecorded(history, position), outcome: 'info', result: undefined } as const
+  const unanswered = model.operation(silent)
+  if (unanswered === undefined || model.opKey(unanswered) !== model.opKey(op)) return true
+  const once = model.step(model.init, op)
+  return once === undefined || model.step(once, op) === undefined
+}

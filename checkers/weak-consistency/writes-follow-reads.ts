@@ -1,0 +1,16 @@
+/**
+ * Writes follow reads (Terry et al. 1994), or session causality: a session that sees a write also sees what its
+ * writer had read before. Only monotonic reads can show this, so both are checked. Sessions may see writes in
+ * different orders; `causality/session-guarantees.ts` has the definition.
+ *
+ * Decided exactly in O(n · sessions) if each value of a key is written once.
+ */
+import type { CheckerPlugin } from '../core/checker.ts'
+import { defineLevel } from './causality/define-level.ts'
+import { checkGuarantee } from './causality/session-guarantees.ts'
+
+export default {
+  summary:
+    'a client that sees a write also sees what the writer had read before; includes monotonic reads',
+  ...defineLevel(checkGuarantee('writes-follow-reads')),
+} satisfies CheckerPlugin
