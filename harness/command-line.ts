@@ -1,5 +1,6 @@
 /**
- * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code. Node's default for uncaught errors is 1, which
+ * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code.
+ * Node's default for uncaught errors is 1, which
  * would read as "violation found".
  */
 import {

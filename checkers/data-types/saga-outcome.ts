@@ -50,7 +50,7 @@ export const sagaOutcomeWith = (graceMs: number): Checker =>
       const verdict = checkSagas(graceMs, ended)(history, limits)
       if (verdict.valid !== true || ended.completed > 0 || ended.givenUp < MOST_GIVEN_UP)
         return verdict
-      const reason = `vacuous: no saga completed; ${ended.givenUp} were compensated although no service had to refuse`
+      const reason = `no saga completed; ${ended.givenUp} were compensated although no service had to refuse`
       return { ...verdict, valid: 'unknown', reason, code: 'vacuous' }
     },
     checkSagas(graceMs, { completed: 0, givenUp: 0 }),

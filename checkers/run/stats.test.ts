@@ -40,7 +40,7 @@ describe('a run is vacuous when', () => {
   test('an operation that matters never succeeded', () => {
     expect(stats({ needs: ['read', 'write'] })(lines(...ok), unlimited)).toMatchObject({
       valid: 'unknown',
-      reason: 'vacuous: 0 ok operations of write (0 fail, 1 info), at least 1 needed',
+      reason: '0 ok operations of write (0 fail, 1 info), at least 1 needed',
     })
     expect(plugin.check(lines(...ok), unlimited).valid).toBe('unknown')
     expect(stats({ needs: ['read'] })(lines(...ok), unlimited).valid).toBe(true)
@@ -48,20 +48,20 @@ describe('a run is vacuous when', () => {
 
   test('an operation that matters was never invoked', () => {
     expect(stats({ needs: ['cas'] })(lines(...ok), unlimited)).toMatchObject({
-      reason: 'vacuous: 0 ok operations of cas (none invoked), at least 1 needed',
+      reason: '0 ok operations of cas (none invoked), at least 1 needed',
     })
   })
 
   test('nothing happened', () => {
     expect(stats()(lines(), unlimited)).toMatchObject({
-      reason: 'vacuous: the history has no client operations',
+      reason: 'the history has no client operations',
     })
   })
 
   test('nothing succeeded while faults came and went', () => {
     const late = [phase('main'), phase('recovery'), phase('final'), ...operation, phase('end')]
     expect(stats()(History.from(late), unlimited)).toMatchObject({
-      reason: 'vacuous: no ok operation in the main phase',
+      reason: 'no ok operation in the main phase',
     })
     const early = [phase('main'), ...operation, phase('recovery')]
     expect(stats()(History.from(early), unlimited).valid).toBe(true)

@@ -24,7 +24,7 @@ export const stats =
     const numbers = { stats: makeStats(history, counts) }
     return reason === undefined
       ? { valid: true, ...numbers }
-      : { valid: 'unknown', code: 'too-few-operations', reason: `vacuous: ${reason}`, ...numbers }
+      : { valid: 'unknown', code: 'too-few-operations', reason, ...numbers }
   }
 
 interface Counts {

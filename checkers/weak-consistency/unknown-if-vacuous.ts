@@ -11,7 +11,7 @@ export const unknownIfVacuous = (check: Checker, model: Model): Checker =>
     const verdict = check(history, limits)
     if (verdict.valid !== true || asks(history, model)) return verdict
     const reason = explainNoSuccess(history) ?? 'no operation completed that shows what was there'
-    return { ...verdict, valid: 'unknown', reason: `vacuous: ${reason}`, code: 'vacuous' }
+    return { ...verdict, valid: 'unknown', reason, code: 'vacuous' }
   }, check)
 
 /** Whether the answer to some operation could have been wrong. O(operations before the first such one) */

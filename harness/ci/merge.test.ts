@@ -35,7 +35,10 @@ describe('merged shards', () => {
     const codeOf = (...endings: Partial<CaseRecord>[]): number =>
       mergeRecords(
         endings.map((ending, at) =>
-          stored(`${at}`, shard(at + 1, endings.length, { cases: [caseOf(ending)] })),
+          stored(
+            `${at}`,
+            shard(at + 1, endings.length, { cases: [caseOf({ ...ending, name: `case ${at}` })] }),
+          ),
         ),
         folder,
       ).code

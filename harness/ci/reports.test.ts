@@ -26,7 +26,7 @@ test('an unwritable report is an error for a valid matrix, but a violation outra
   mkdirSync(join(folder, 'junit.xml', 'x'), { recursive: true })
   const page = join(folder, 'no', 'where.md')
   const env = { GITHUB_STEP_SUMMARY: page }
-  expect(exitCodeOf(publishReports(recordOf([caseOf()]), folder, 'text', env))).toBe(253)
+  expect(exitCodeOf(publishReports(recordOf([caseOf()]), folder, 'text', env))).toBe(254)
   expect(said).toEqual([
     expect.stringMatching(/^schism: .*junit\.xml cannot be written: /),
     expect.stringMatching(/^schism: .*where\.md cannot be written: no such file or folder$/),

@@ -143,8 +143,8 @@ test('a history without a successful operation is unknown with every checker', a
   for (const args of [[], ['--model', 'register']]) {
     const { exitCode, results } = await judged(...paths, ...args)
     expect(results.map(({ reasons }: Conclusion) => reasons[0]!.message)).toEqual([
-      'vacuous: the history has no client operations',
-      'vacuous: none of its 2 operations succeeded',
+      'the history has no client operations',
+      'none of its 2 operations succeeded',
     ])
     expect(exitCode).toBe(2)
   }

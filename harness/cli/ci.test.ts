@@ -96,7 +96,7 @@ describe('one of each', () => {
     expect(violation!.command).toMatch(
       /^npx schism test raft --plan .*RA3.plan\.json .*--seed 4 --option bug=RA3/,
     )
-    expect(unknown!.says).toMatch(/vacuous|too few/)
+    expect(unknown!.says).toMatch(/ok operation/)
     expect(environment!.retried).toHaveLength(1)
     expect(environment!.says).toMatch(/n1 is not well/)
     expect(lost!.says).toMatch(/the process of the run ended early \(exit code 9\)/)
@@ -215,7 +215,7 @@ test('single runs and hunts write JUnit too, and check its path first', async ()
   const hunted = await start([...hunt, '--junit', 'hunt.xml'])
   expect(hunted.exitCode).toBe(0)
   expect(fileOf('hunt.xml')).toMatch(/<testcase name="hunt raft" classname="raft.any" [^>]*\/>/)
-  const nowhere = await start([...sim, '--junit', 'no/where.xml'])
-  expect(nowhere.stderr).toMatch(/^schism: no\/where\.xml cannot be written: no such file/)
+  const nowhere = await start([...sim, '--junit', 'test.xml/junit.xml'])
+  expect(nowhere.stderr).toMatch(/^schism: test\.xml\/junit\.xml cannot be written: /)
   expect(nowhere.exitCode).toBe(254)
 })

@@ -184,7 +184,7 @@ describe('the examples of --help', () => {
   test('of test fail only because of the missing engine', async () => {
     const command = await commands.test!()
     const simple = command.examples.filter(([example]) => /^test [a-z]/.test(example))
-    const real = simple.filter(([example]) => !example.includes('--plan'))
+    const real = simple.filter(([example]) => !example.includes('--cluster sim'))
     expect(real.length).toBeGreaterThan(2)
     const ended = await Promise.all(
       real.map(([example]) => schism(...splitWords(example), '--quiet')),
@@ -226,7 +226,7 @@ describe('output besides results', () => {
       '20261121T045757-redis-sentinel-set-1-0038',
     )
     const { stdout } = await schism('show', '20261121T0457', '--quiet')
-    expect(stdout).toMatch(/^VIOLATION {2}redis-sentinel lost [^\n]*$/)
+    expect(stdout).toMatch(/^VIOLATION {2}redis-sentinel lost [^\n]*(\n {11}[^\n]*)?$/)
     expect((await schism('check', 'history.jsonl', '--quiet')).stdout).toMatch(/^VALID[^\n]*$/)
   })
 
@@ -247,7 +247,7 @@ describe('output besides results', () => {
     [['runs', '--since', 'soon'], /--since soon: expected a duration such as 2h/],
     [['show', '2027', '--store', store], /no run "2027"; "schism runs" lists them/],
     [['diff', 'latest'], /^too few arguments: expected schism diff <run> <other>$/],
-    [['serve', '--port', '99999'], /--port 99999: expected a whole number from 0 to 65535/],
+    [['serve', '--port', '99999'], /--port 99999: expected an integer from 0 to 65535/],
     [['completion', 'tcsh'], /Invalid values.*"tcsh"/],
     [['convert', 'history.edn', '--to', 'jsonl', '--json'], /--json: needs --output/],
     [['shwo', 'latest'], /unknown command "shwo"; did you mean "show"\?/],

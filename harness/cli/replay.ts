@@ -1,4 +1,7 @@
-/** `schism replay`: executes a run, a finding or a known bug again. In the deterministic machine it can also stop the run, or branch from it. */
+/**
+ * `schism replay`: executes a run, a finding or a known bug again. In the deterministic machine it can also stop the run, or
+ * branch from it.
+ */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { defined } from '../../results/defined.ts'

@@ -35,7 +35,10 @@ describe('a violation', () => {
   })
 
   test('by a checker without a model is left as it is', async () => {
-    const verdict = await explain(set, [...operation(0, 'add', 1), ...operation(0, 'read', null)])
+    const verdict = await explain(set, [
+      ...operation(0, 'add', 1),
+      ...operation(0, 'read', null, []),
+    ])
     expect(verdict.valid).toBe(false)
     expect(verdict).not.toHaveProperty('witness')
     expect(verdict).not.toHaveProperty('placement')

@@ -87,14 +87,14 @@ describe('a search that exceeds its limits', { timeout: 300_000 }, () => {
   test('ends at the budget', async () => {
     expect(await judged({ timeoutMs: 2000 })).toMatchObject({
       outcome: 'unknown',
-      reason: expect.stringMatching(/^out of time: the budget is 2 s: \d of 6 keys undecided/),
+      reasons: [{ code: 'out-of-time', message: expect.stringMatching(/\d of 6 keys undecided/) }],
     })
   })
 
   test('ends at the limit of memory', async () => {
     expect(await judged({ memoryBytes: 2 ** 25 })).toMatchObject({
       outcome: 'unknown',
-      reason: expect.stringMatching(/^out of memory: the limit is 32 MiB/),
+      reasons: [{ code: 'out-of-memory', message: expect.stringMatching(/32 MiB/) }],
     })
   })
 })

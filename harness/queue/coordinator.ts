@@ -1,5 +1,6 @@
 /**
- * The executor for a queue. Sends runs to workers and collects their results, each exactly once. The coordinator, not Redis, knows which runs are open: it
+ * The executor for a queue. Sends runs to workers and collects their results, each exactly once. The coordinator, not
+ * Redis, knows which runs are open: it
  * adds a job again if Redis has lost it, and ignores a second result for the same job.
  */
 import { randomBytes } from 'node:crypto'

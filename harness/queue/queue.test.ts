@@ -1,5 +1,6 @@
 /** Real workers on a real Redis. `npm run bench -- queue` does the same with 300 runs. */
 import {
+  appendFileSync,
   cpSync,
   mkdirSync,
   mkdtempSync,
@@ -101,11 +102,10 @@ test('workers with another schism, another file or a full disk are named, and th
     cpSync(join(root, part), join(other, part), { recursive: true })
   symlinkSync(join(root, 'node_modules'), join(other, 'node_modules'))
   writeFileSync(join(other, 'dist/systems/reference/raft/more.js'), 'export {}')
-  writeFileSync(join(cwd, 'plan.json'), '{ "episodes": [] }')
-  writeFileSync(join(stale, 'plan.json'), '{ "episodes": [], "calls": [] }')
-  const runs = [
-    { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 1, plan: 'plan.json' },
-  ]
+  for (const folder of [cwd, stale])
+    cpSync(join(root, 'harness/testing/simulated-store.mjs'), join(folder, 'store.mjs'))
+  appendFileSync(join(stale, 'store.mjs'), '// an older version')
+  const runs = [{ system: './store.mjs', cluster: 'sim', timeLimit: 1 }]
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs }))
   const hasDisk = !(
     await execa('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'none', full], { reject: false })
@@ -120,7 +120,7 @@ test('workers with another schism, another file or a full disk are named, and th
     await ci.awaitText(
       /worker other takes no runs: it has schism 0\.1\.0\+\w{8}, expected 0\.1\.0\+/,
     )
-    await ci.awaitText(/worker stale takes no runs: \.\/plan.json has other content there/)
+    await ci.awaitText(/worker stale takes no runs: \.\/store.mjs has other content there/)
     if (hasDisk) await ci.awaitText(/worker full takes no runs: \S+ has less than 100 MB free/)
     await ci.awaitText(
       /waiting for a worker that can run simulations: npx schism worker --queue redis:/,
@@ -128,7 +128,7 @@ test('workers with another schism, another file or a full disk are named, and th
     const good = await queue.startWorker('good', here, ...SIM, '--once')
     expect((await ci.child).exitCode).toBe(0)
     expect(ci.printed().match(/takes no runs/g)).toHaveLength(hasDisk ? 3 : 2)
-    expect((await good.child).stdout).toBe('worker good played 1 runs')
+    expect((await good.child).stdout).toBe('worker good executed 1 run')
   } finally {
     await queue.stopWorkers()
     if (hasDisk) await execa('umount', [full])

@@ -13,7 +13,7 @@ import { hasReason, INTERRUPTION } from '../../results/outcome.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import { classifyError } from '../classify-error.ts'
 import { monotonicMs } from '../clock.ts'
-import { withTempFolder } from '../cluster/docker/temp-folder.ts'
+import { cleanTempFolders, withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { Interrupted } from '../errors.ts'
 import { failedResult, type Job } from '../executor/executor.ts'
 import { LocalExecutor } from '../executor/local.ts'
@@ -101,11 +101,13 @@ export class QueueWorker {
   }
 
   /** Works until the signal aborts. */
-  work(): Promise<void> {
-    return withTempFolder((store) => {
+  async work(): Promise<void> {
+    await withTempFolder((store) => {
       this.store = store
       return this.serveSessions()
     })
+    // A worker that was killed on this machine has left its folder.
+    await succeeds(cleanTempFolders(false))
   }
 
   private async serveSessions(): Promise<void> {

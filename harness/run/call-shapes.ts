@@ -3,8 +3,8 @@
  * call may crash or store garbage, and the system would be blamed for a mistake in the plan.
  */
 import { z } from 'zod'
+import type { Call } from '../../checkers/core/history/history.ts'
 import { ownValue } from '../../checkers/core/maps.ts'
-import type { PlannedCall } from '../../results/schedule.ts'
 import { UsageError } from '../errors.ts'
 import type { DataType } from '../plugin/data-types.ts'
 import { formatFirstIssue } from '../schedule/check.ts'
@@ -82,11 +82,7 @@ const callShapes: { readonly [Type in DataType]?: CallShapes } = {
 }
 
 /** @param source the plan's file @throws UsageError naming the first call that the data type does not have */
-export const checkCalls = (
-  source: string,
-  calls: readonly Pick<PlannedCall, 'f' | 'value'>[],
-  type: DataType,
-): void => {
+export const checkCalls = (source: string, calls: readonly Call[], type: DataType): void => {
   const shapes = callShapes[type]
   if (shapes === undefined) return
   for (const [nth, { f, value }] of calls.entries()) {

@@ -80,7 +80,7 @@ describe('services of a compose file', () => {
     const request = { ...spec, faults: [], seed: 1, options: {} }
     const run = planRun(request, catalog)
     expect(run.variables).toEqual({ SCHISM_TAG: "it's 2" })
-    expect(run.command).toMatch(/^SCHISM_TAG='it'\\''s 2' npx schism test --compose variable\.yml /)
+    expect(run.command).toMatch(/^SCHISM_TAG='it'"'"'s 2' npx schism test --compose variable\.yml /)
     const own = planRun({ ...request, variables: { UID: '5' } }, catalog)
     expect(own.command).toMatch(/^env UID=5 npx schism test /)
   })

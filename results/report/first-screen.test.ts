@@ -32,12 +32,7 @@ describe('advice', () => {
   })
 
   test('and the word of the headline depend on the code of a reason, and not on its wording', () => {
-    const messages = [
-      'out of time',
-      'vacuous: the fault kill #1 had no effect',
-      'n1 does not build',
-      '',
-    ]
+    const messages = ['out of time', 'the fault kill #1 had no effect', 'n1 does not build', '']
     for (const code of reasonCodes) {
       const screens = messages.map((message) => screen(register, concludeWith(code, message)))
       const told = screens.map(({ advice, headline, outcome }) => [advice, headline.word, outcome])

@@ -4,7 +4,7 @@
  * one.
  */
 import type { Stats } from '../../checkers/core/checker.ts'
-import { errorsOf, outcomeOfReason } from '../outcome.ts'
+import { errorsOf, outcomeOfReason, type ReasonCode } from '../outcome.ts'
 import type { Placement } from '../run.ts'
 import { adviceFor } from './advice.ts'
 import { type Findings, findVacuity, neverStarted, subject } from './findings.ts'
@@ -78,10 +78,19 @@ const shortHeadline = (findings: Findings): Headline => {
     : whole
 }
 
+/** A crash ends its run early. It is no news then that the other checkers had too little to judge. */
+const AFTER_VIOLATION: readonly ReasonCode[] = [
+  'incomplete-run',
+  'no-final-reads',
+  'too-few-operations',
+  'vacuous',
+]
+
 const undecided = ({ verdict }: Findings): readonly string[] =>
   someLines(
     verdict.reasons
       .filter((reason) => outcomeOfReason(reason) === 'unknown')
+      .filter(({ code }) => verdict.outcome !== 'violation' || !AFTER_VIOLATION.includes(code))
       .map(({ checker, message }) => (checker ? `${line(checker, 60)}: ${message}` : message)),
   )
 

@@ -108,7 +108,7 @@ describe("etcd's answers", () => {
   })
 
   it.each(['', 'x', '1.5'])('with %j are refused: it is no number of ours', (text) => {
-    expect(() => registerValue({ kvs: [kv('register/1', text)] })).toThrow('whole number')
+    expect(() => registerValue({ kvs: [kv('register/1', text)] })).toThrow('expected an integer')
   })
 
   it('for a set hold one key an element', () => {
