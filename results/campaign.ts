@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { findingPlan, foldersOf } from './finding.ts'
-import { attempt, StoreError } from './store.ts'
+import { attempt, StoreError, storeFolders } from './store.ts'
 
 const count = z.int().nonnegative()
 
@@ -79,7 +79,7 @@ export type CampaignRecord = z.infer<typeof campaignRecord>
 export const CAMPAIGN_FILE = 'campaign.json'
 
 /** The folder of all campaigns, inside the folder of all runs. */
-export const campaignsIn = (store: string): string => join(store, 'campaigns')
+export const campaignsIn = (store: string): string => join(store, storeFolders.campaigns)
 
 /** @returns undefined if the folder has no campaign @throws StoreError if its record is damaged */
 export const readCampaign = (folder: string): CampaignRecord | undefined => {

@@ -39,6 +39,9 @@ const DISK_FAILURES = ['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO']
 /** The store used unless another is named: `results/runs` in the current directory. */
 export const DEFAULT_STORE = 'results/runs'
 
+/** Folders in a store that are no runs. */
+export const storeFolders = { campaigns: 'campaigns', ci: 'ci', bisect: 'bisect' } as const
+
 /** The names of a run's files. */
 export const files = {
   run: 'run.json',

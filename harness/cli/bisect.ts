@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { conclude, INTERRUPTION } from '../../results/outcome.ts'
 import { ERROR_RATE } from '../../results/sequential-test.ts'
+import { storeFolders } from '../../results/store.ts'
 import { type Bisection, bisect, concludeBisection, type Step } from '../campaign/bisect.ts'
 import { type Build, listCommits, listVersions, measureBuilds } from '../campaign/builds.ts'
 import { UsageError } from '../errors.ts'
@@ -59,7 +60,7 @@ export const bisectCommand = defineCommand({
       if (!args.json) console.log(`${step.state.padEnd(7)}  ${step.build.name}: ${step.says}`)
     }
     // Among the user's runs, these would change what `latest` means.
-    const store = join(storeOf(args), 'bisect')
+    const store = join(storeOf(args), storeFolders.bisect)
     const session = { title: `schism bisect ${spec.system}`, runs: [spec], store, progress }
     const bisection = await withExecution(args, session, ({ executor }) => {
       const measure = measureBuilds({

@@ -1,6 +1,6 @@
 /** `schism merge`: merges the records of several shards into one report with one exit code. */
 import { resolve } from 'node:path'
-import { DEFAULT_STORE } from '../../results/store.ts'
+import { DEFAULT_STORE, storeFolders } from '../../results/store.ts'
 import { mergeRecords, readRecords } from '../ci/merge.ts'
 import { makeFolder, type OutputFormat, publishReports } from '../ci/reports.ts'
 import { UsageError } from '../errors.ts'
@@ -10,7 +10,7 @@ export const reportOptions = {
   output: {
     type: 'text',
     summary: 'where to write the results',
-    default: `${DEFAULT_STORE}/ci`,
+    default: `${DEFAULT_STORE}/${storeFolders.ci}`,
     group: 'output',
   },
   tap: { type: 'flag', summary: 'print the results as TAP', group: 'output' },

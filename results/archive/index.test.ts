@@ -168,6 +168,10 @@ describe('what is no store is refused in one line', () => {
     refused(join(store, 'file'), /is not a store: part of the path is not a folder/)
   })
   test('but an empty folder is one', () => expect(outcomes()).toEqual([]))
+  test('and so is a folder that has only the output of campaigns and of CI', () => {
+    for (const name of ['campaigns', 'ci', 'ci-2']) mkdirSync(join(store, name))
+    expect(outcomes()).toEqual([])
+  })
 })
 
 describe('a run is named', () => {

@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { attempt, files, StoreError, writeWhole } from '../store.ts'
+import { attempt, files, StoreError, storeFolders, writeWhole } from '../store.ts'
 import { type RunRow, readRow } from './row.ts'
 
 /** The index' file in the store. */
@@ -119,7 +119,11 @@ const requireStore = (store: string): void => {
   if (existsSync(join(store, files.run)))
     throw new StoreError(`${store} is a run's folder, not a store: the folder above it is one`)
   const folders = foldersOf(store)
-  const entries = readdirSync(store).filter((name) => !name.startsWith('.'))
+  // Shards write to ci-1, ci-2, …
+  const known: readonly string[] = Object.values(storeFolders)
+  const entries = readdirSync(store).filter(
+    (name) => !name.startsWith('.') && !known.includes(name.replace(/-\d+$/, '')),
+  )
   const holdsRuns = folders.some((name) => existsSync(join(store, name, files.run)))
   if (entries.length > 0 && !holdsRuns)
     throw new StoreError(`${store} is not a store: nothing in it is a run's folder`)
