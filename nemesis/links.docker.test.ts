@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../harness/cluster/cluster.ts'
 import { dockerCluster } from '../harness/cluster/docker/docker.ts'
 import type { Fault, Json } from '../harness/index.ts'
+import { readOwnOptions } from '../harness/options.ts'
 import etcd from '../systems/etcd/index.ts'
 import bandwidth from './bandwidth.ts'
 import corrupt from './corrupt.ts'
@@ -25,7 +26,7 @@ beforeAll(async () => {
     systemName: 'etcd',
     system: etcd,
     nodes: 3,
-    options: { reads: 'linearizable', set: 'keys' },
+    options: readOwnOptions(etcd, {}),
     needs: Object.fromEntries(
       Object.entries(faults).map(([name, { needs }]) => [name, [...needs, 'hold' as const]]),
     ),

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../harness/cluster/cluster.ts'
 import { dockerCluster } from '../harness/cluster/docker/docker.ts'
 import type { Fault, Json } from '../harness/index.ts'
+import { readOwnOptions } from '../harness/options.ts'
 import etcd from '../systems/etcd/index.ts'
 import cpu from './cpu.ts'
 import crashLoop from './crash-loop.ts'
@@ -29,7 +30,7 @@ beforeAll(async () => {
     systemName: 'etcd',
     system: etcd,
     nodes: 3,
-    options: { reads: 'linearizable', set: 'keys' },
+    options: readOwnOptions(etcd, {}),
     needs: { grow: ['membership', 'spare'], cpu: ['cpu'], memory: ['memory'], fds: ['fds'] },
     progress: () => {},
     signal: never,

@@ -43,7 +43,7 @@ test('Ctrl-C in the middle of a run', async () => {
   const record = ciRecord.parse(JSON.parse(readFileSync(join(folder, 'out', 'ci.json'), 'utf8')))
   expect(record.cases).toMatchObject([
     { outcome: 'interrupted', code: 130, run: `runs/${id}` },
-    { outcome: 'not-run', code: 130 },
+    { result: 'not-run', code: 130 },
   ])
   const kept = readdirSync(join(folder, 'out', 'runs', id))
   expect(kept).toEqual(expect.arrayContaining(['history.jsonl', 'verdict.json', 'report.html']))

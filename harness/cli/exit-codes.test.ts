@@ -27,8 +27,7 @@ interface Way {
 const ways: Readonly<Record<string, Way>> = {
   valid: { mode: 'correct', code: 0, bisect: 2 },
   violation: { mode: 'lose-writes', code: 1, bisect: 0 },
-  // In the simulation, a system that does not answer after a fault breaks its promise of progress.
-  'all unknown': { mode: 'refuse', parameters: { faults: 'none' }, code: 2, bisect: 2 },
+  'all unknown': { mode: 'refuse-writes', parameters: { faults: 'none' }, code: 2, bisect: 2 },
   'dead system': { mode: 'die', code: 1, bisect: 2 },
   crash: { mode: 'crash', code: 1, bisect: 2 },
   garbage: { mode: 'garbage', code: 1, bisect: 2 },

@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '..', '..')
 const store = mkdtempSync(join(tmpdir(), 'schism-hunt-'))
 afterAll(() => rmSync(store, { recursive: true }))
 
-test('finds a known bug, and says how often the smallest run shows it', async () => {
+test('finds a known bug, and stores its run as a finding', async () => {
   const asked = 'hunt nats --workload register --faults none --nodes 3 --time-limit 10 --shrink 1s'
   const { stdout, stderr, exitCode } = await execa(
     'node',
@@ -25,10 +25,10 @@ test('finds a known bug, and says how often the smallest run shows it', async ()
     { reject: false },
   )
   expect([exitCode, stderr]).toEqual([1, ''])
-  const { folder, hunt, results, repeated, coverage } = JSON.parse(stdout)
+  const { folder, hunt, results, coverage } = JSON.parse(stdout)
   expect(results[0].anomalies[0].checker).toBe('linearizable')
-  expect([hunt.after.episodes, repeated.runs]).toEqual([0, expect.any(Number)])
+  expect(hunt.after.episodes).toBe(0)
   expect(coverage.messages.ok).toEqual([])
   const { command, cluster } = JSON.parse(readFileSync(join(folder, 'run.json'), 'utf8'))
-  expect([cluster, command]).toEqual(['docker', expect.stringContaining('test nats --workload')])
+  expect([cluster, command]).toEqual(['docker', expect.stringContaining('schism replay ')])
 })

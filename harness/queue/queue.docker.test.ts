@@ -29,7 +29,7 @@ test('a killed worker leaves no containers, and another one repeats its run', as
   const { stdout, exitCode } = await hunt.child
   expect(exitCode, hunt.printed()).toBe(0)
   expect(JSON.parse(stdout).trials).toMatchObject([{ seed: 90210, outcome: 'valid' }])
-  expect(readdirSync(join(cwd, 'results/runs/latest'))).toContain('history.jsonl')
+  expect(readdirSync(join(cwd, 'results/runs/latest'))).toContain('verdict.json')
   await queue.stopWorkers()
   expect(await findRun()).toBeUndefined()
 })

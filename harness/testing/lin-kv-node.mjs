@@ -4,6 +4,7 @@
 //   never-start    ends before it has read anything
 //   lose-writes    acknowledges every write, and forgets every third
 //   refuse         answers every request with "temporarily unavailable"
+//   refuse-writes  answers only reads
 //   die            serves 20 requests, and refuses all later ones
 //   hang           serves 20 requests, and ignores all later ones
 //   read-only      serves 20 requests, and then only reads
@@ -49,6 +50,7 @@ const handlers = {
 const answer = (body) => {
   if (body.type === 'init') return {}
   if (mode === 'refuse') return error(errors.unavailable)
+  if (mode === 'refuse-writes' && body.type !== 'read') return error(errors.unavailable)
   if (++counts.requests > HEALTHY_REQUESTS) {
     if (mode === 'hang') return undefined
     if (mode === 'die') return error(errors.unavailable)

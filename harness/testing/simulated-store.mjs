@@ -14,7 +14,8 @@ const startNode = (mode, world) => {
   const answer = ({ type, key, value }) => {
     const isLate = ++requests > HEALTHY_REQUESTS
     if (mode === 'die' && isLate) storage.put('dead', true)
-    if (mode === 'refuse' || storage.get('dead')) return { type: 'error' }
+    if (storage.get('dead')) return { type: 'error' }
+    if (mode === 'refuse-writes' && type === 'write') return { type: 'error' }
     if (mode === 'crash' && isLate) throw new TypeError('the log has a hole')
     if (type === 'write' && (mode !== 'lose-writes' || requests % 3 !== 0))
       storage.put(`${key}`, value)

@@ -15,6 +15,7 @@ import {
   type System,
   type Target,
 } from '../../harness/index.ts'
+import { readOwnOptions } from '../../harness/options.ts'
 import { commandIn } from '../../harness/testing/command.ts'
 import etcdSystem from '../etcd/index.ts'
 import redlock from '../redlock/index.ts'
@@ -71,7 +72,7 @@ const together: System = {
 const target = (cluster: Pick<RunningCluster, 'nodes'>, name: Name): Target => ({
   cluster: cluster as RunningCluster,
   node: cluster.nodes.find((node) => node.name === name)!,
-  options: {},
+  options: readOwnOptions({ options: {}, ...servers[name].protocol }, {}),
   environment: servers[name].environment,
   command: [],
   argument: '',

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
+import { errorsOf } from '../../../results/outcome.ts'
 import type { VerdictRecord } from '../../../results/run.ts'
 import { baseImage } from './dockerfile.ts'
 
@@ -46,7 +47,8 @@ const runTest = async (mistake: string, episodes: readonly object[]) => {
   const argv = [bin, ...words.split(' '), '--time-limit', '5', '--rate', '30', '--concurrency', '2']
   const { exitCode } = await execa('node', argv, { cwd, reject: false })
   const text = readFileSync(join(cwd, 'results/runs/latest/verdict.json'), 'utf8')
-  return { exitCode, ...(JSON.parse(text) as VerdictRecord) }
+  const verdict = JSON.parse(text) as VerdictRecord
+  return { exitCode, ...verdict, errors: errorsOf(verdict) }
 }
 
 const onNode = (at: number, fault: string, more = {}) => ({
@@ -60,7 +62,7 @@ test('a container that ends by itself has crashed, even if a later heal restarts
   const mistake = `if ($requests == 20 && mkdir '/data/crashed') { warn "panic: no log\\nbye\\n"; exit 2 }`
   expect(await runTest(mistake, [onNode(3.5, 'kill')])).toMatchObject({
     exitCode: 1,
-    problems: [],
+    errors: [],
     anomalies: [
       { type: 'crash', node: 'n1', summary: expect.stringMatching(/exit code 2.*panic: no log$/) },
     ],
@@ -85,7 +87,7 @@ test('a node that cannot start after a kill has crashed', async () => {
   const mistake = `if ($requests == 1 && !mkdir '/data/lock') { warn "stale lock\\n"; exit 1 }`
   expect(await runTest(mistake, [onNode(1, 'kill')])).toMatchObject({
     exitCode: 1,
-    problems: [],
+    errors: [],
     anomalies: [{ type: 'crash', summary: expect.stringContaining('stale lock') }],
   })
 })

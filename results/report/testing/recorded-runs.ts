@@ -66,10 +66,22 @@ const common = {
   ...{ concurrency: 10, operationTimeoutMs: 3000 },
 } as const
 
-const requests: Readonly<Record<Planned, Pick<RunRequest, 'system' | 'seed' | 'options'>>> = {
+const requests: Readonly<
+  Record<Planned, Pick<RunRequest, 'system' | 'seed' | 'options' | 'promise'>>
+> = {
   etcd: { system: 'etcd', seed: 31, options: {} },
-  'etcd-serializable-reads': { system: 'etcd', seed: 22, options: { reads: 'serializable' } },
-  'redis-replica-reads': { system: 'redis-sentinel', seed: 11, options: { reads: 'replica' } },
+  'etcd-serializable-reads': {
+    system: 'etcd',
+    seed: 22,
+    options: { reads: 'serializable' },
+    promise: 'linearizable',
+  },
+  'redis-replica-reads': {
+    system: 'redis-sentinel',
+    seed: 11,
+    options: { reads: 'replica' },
+    promise: 'linearizable',
+  },
 }
 
 const judged = async (
@@ -78,7 +90,8 @@ const judged = async (
   notes: readonly string[],
 ): Promise<VerdictRecord> => {
   const workload = await loadPlugIn('workloads', run.workload)
-  const { checkers: own } = planWorkload(run, workload!)
+  // These runs ended without the probe that shows that the system serves again.
+  const { 'run-recovery': _, ...own } = planWorkload(run, workload!).checkers
   const checkers: Readonly<Record<string, Checker>> = { ...own, availability }
   const verdicts = Object.entries(checkers).map(
     ([name, check]) => [name, check(history, unlimited)] as const,

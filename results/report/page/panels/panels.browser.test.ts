@@ -155,7 +155,7 @@ describe('a run of Redis that was not linearizable', () => {
 
   test('says which levels it keeps and breaks, each with a proof', async () => {
     expect(await texts('#verdict .claims dd')).toEqual([
-      expect.stringContaining('best-effort'),
+      expect.stringContaining('linearizable'),
       'no level',
       'consistent-prefix, monotonic-reads, read-your-writes',
     ])
