@@ -1,6 +1,7 @@
 /**
  * Whether the system serves at the end of a run, when all faults are healed. The evidence is the system's own readiness
- * check, and the probe: clients go on with the workload after the final reads until one of their writes is answered.
+ * check, and the probe: clients go on with the workload after the final reads until one of their writes is answered,
+ * and until every node and every kind of operation that failed last has come back.
  *
  * `no-progress`: the system answered earlier in the run, and for the whole recovery timeout either it answered no
  * client, or its readiness check failed and some node answered no client.
@@ -56,10 +57,12 @@ const judgeProbe = (history: History, probe: Probe, last: number | undefined): V
   // A workload that has only planned calls cannot probe, so the readiness check must do.
   if (attempts === 0 && last !== undefined) return { valid: true }
   const error = probe.error === undefined ? '' : ` (${probe.error})`
-  if (nodes.some(([, { answers }]) => answers > 0))
-    return probe.lacksWrite
-      ? notRecovered(`at the end of the run, the system answered reads but no write${error}`)
-      : { valid: true }
+  if (nodes.some(([, { answers }]) => answers > 0)) {
+    const gap = describeGap(probe)
+    return gap === undefined
+      ? { valid: true }
+      : notRecovered(`at the end of the run, ${gap}${error}`)
+  }
   if (last === undefined)
     return { valid: 'unknown', code: 'too-few-operations', reason: 'the system never answered' }
   const failure = `the system answered no client for ${formatTime(probe.silentMs * 1e6)}${error}`
@@ -67,6 +70,15 @@ const judgeProbe = (history: History, probe: Probe, last: number | undefined): V
   return isCertain
     ? judgeFailure(history, failure, Object.keys(probe.nodes))
     : notRecovered(failure)
+}
+
+/** What is missing in a system that serves in part. */
+const describeGap = ({ lacksWrite, silentNodes, failedKinds }: Probe): string | undefined => {
+  if (lacksWrite) return 'the system answered reads but no write'
+  if (Array.isArray(silentNodes)) return `${silentNodes.join(', ')} answered no client`
+  return Array.isArray(failedKinds)
+    ? `the system answered no ${failedKinds.join(' and no ')}`
+    : undefined
 }
 
 const judgeUnready = (

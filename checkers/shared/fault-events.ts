@@ -63,6 +63,10 @@ export interface Probe {
   readonly nodes: Readonly<Record<string, { readonly attempts: number; readonly answers: number }>>
   /** The run has writes, but the probe got no answer to one. */
   readonly lacksWrite: boolean
+  /** Nodes at which operations timed out until the end. */
+  readonly silentNodes?: readonly string[]
+  /** Kinds of operations (`f`) that got answers earlier in the run, and none at the end. */
+  readonly failedKinds?: readonly string[]
   /** The time since the last answer, or since the last heal if that came later. */
   readonly silentMs: number
   /** The time that the system has to recover. */

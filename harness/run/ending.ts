@@ -17,6 +17,7 @@ import { measureHostLoad } from './host-load.ts'
 import type { Interpreter } from './interpreter.ts'
 import { type ProbeRequest, probe } from './probe.ts'
 import type { StallDetector } from './stall.ts'
+import type { Suspects } from './suspects.ts'
 
 export interface EndingContext {
   readonly run: RunRecord
@@ -26,6 +27,8 @@ export interface EndingContext {
   readonly recorder: Recorder
   readonly answers: AnswerTracker
   readonly stall: StallDetector
+  /** Absent if the system promises progress, because that checker judges each node. */
+  readonly suspects: Suspects | undefined
   /** The operations without side effects. */
   readonly safe: ReadonlySet<string>
   /** The time that the system has to recover, ms. */
@@ -177,7 +180,8 @@ export class Ending {
   /** @returns whether the probe got the answer that it waited for */
   private async probe(goal: ProbeRequest['goal'], deadline: number): Promise<boolean> {
     const { interpreter, generators, safe, signal, recorder, timeoutMs, environment } = this.context
-    const result = await probe({ interpreter, generators, safe, signal, goal, deadline })
+    const suspects = goal === 'each-node' ? undefined : this.context.suspects
+    const result = await probe({ interpreter, generators, safe, suspects, signal, goal, deadline })
     if (signal.aborted) return false
     const silentMs = Math.ceil((environment.clock.now() - this.silentSince) / 1e6)
     recorder.recordObservation({ kind: 'probe', ...result, silentMs, timeoutMs })

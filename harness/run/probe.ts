@@ -13,6 +13,7 @@ import type { Generator } from '../plugin/generator.ts'
 import type { NewEvent } from '../recorder.ts'
 import { isAnswered } from './answers.ts'
 import type { Interpreter } from './interpreter.ts'
+import type { Suspects } from './suspects.ts'
 
 export interface ProbeRequest {
   readonly interpreter: Interpreter<Call>
@@ -22,18 +23,26 @@ export interface ProbeRequest {
   readonly goal: 'answer' | 'write' | 'each-node'
   /** The operations without side effects. */
   readonly safe: ReadonlySet<string>
+  /** The probe also waits until these have come back. */
+  readonly suspects?: Suspects | undefined
   /** When to give up; ns. The probe makes a few attempts in any case. */
   readonly deadline: number
   readonly signal: AbortSignal
 }
 
-export type ProbeResult = Pick<Probe, 'nodes' | 'lacksWrite' | 'error'>
+export type ProbeResult = Pick<
+  Probe,
+  'nodes' | 'lacksWrite' | 'silentNodes' | 'failedKinds' | 'error'
+>
 
 /** The mean time between two calls, so that a system that refuses them at once is not flooded. */
 const INTERVAL_NS = milliseconds(10)
 
 /** How long after the deadline the probe waits for a slow workload to make its attempts. */
 const OVERTIME_NS = seconds(60)
+
+/** A node or a kind of operation that so many calls have not used is not part of the workload any more. */
+const ENOUGH_CALLS = 100
 
 export const probe = async (request: ProbeRequest): Promise<ProbeResult> => {
   const { interpreter, generators, deadline, signal } = request
@@ -52,15 +61,24 @@ export const probe = async (request: ProbeRequest): Promise<ProbeResult> => {
 class Tally {
   readonly over = new AbortController()
   private readonly nodes = new Map<string, { attempts: number; answers: number }>()
+  /** Calls that have begun, by node and by kind. */
+  private readonly calls = { nodes: new Map<string, number>(), kinds: new Map<string, number>() }
   private attempts = 0
   private hasWritten = false
+  private hasSucceeded = false
   private error: string | undefined
 
   constructor(private readonly request: ProbeRequest) {}
 
   record(unplaced: NewEvent<Call>): HistoryEvent {
     const event = unplaced as HistoryEvent
-    if (event.type === 'invoke') return event
+    this.request.suspects?.handleEvent(event)
+    if (event.type === 'invoke') {
+      const { nodes, kinds } = this.calls
+      nodes.set(event.node!, (nodes.get(event.node!) ?? 0) + 1)
+      kinds.set(event.f, (kinds.get(event.f) ?? 0) + 1)
+      return event
+    }
     const node = this.nodes.get(event.node!) ?? { attempts: 0, answers: 0 }
     this.nodes.set(event.node!, node)
     node.attempts++
@@ -69,8 +87,24 @@ class Tally {
     this.hasWritten ||= event.type === 'ok' && !this.request.safe.has(event.f)
     this.error = event.error ?? this.error
     const isLate = event.time >= this.request.deadline && this.attempts >= ATTEMPTS
-    if (isLate || this.hasReachedGoal()) this.over.abort()
+    this.hasSucceeded ||= this.isDone()
+    if (isLate || this.hasSucceeded) this.over.abort()
     return event
+  }
+
+  private isDone(): boolean {
+    const leastCalls = this.attempts < ENOUGH_CALLS ? 0 : 1
+    const { nodes, kinds } = this.listSuspects(leastCalls)
+    return this.hasReachedGoal() && nodes.length + kinds.length === 0
+  }
+
+  /** The suspects that the probe has tried at least so often. */
+  private listSuspects(leastCalls: number) {
+    const list = (part: 'nodes' | 'kinds'): readonly string[] =>
+      [...(this.request.suspects?.[part] ?? [])]
+        .filter((name) => (this.calls[part].get(name) ?? 0) >= leastCalls)
+        .toSorted()
+    return { nodes: list('nodes'), kinds: list('kinds') }
   }
 
   private hasReachedGoal(): boolean {
@@ -83,10 +117,15 @@ class Tally {
   }
 
   result(): ProbeResult {
+    // Operations that were pending when all suspects had come back prove nothing.
+    const { nodes, kinds } = this.listSuspects(this.hasSucceeded ? Infinity : ATTEMPTS)
+    const hasFailed = !this.hasReachedGoal() || nodes.length + kinds.length > 0
     return {
       nodes: Object.fromEntries(this.nodes),
       lacksWrite: this.request.goal === 'write' && !this.hasWritten,
-      ...defined({ error: this.hasReachedGoal() ? undefined : this.error }),
+      ...(nodes.length > 0 && { silentNodes: nodes }),
+      ...(kinds.length > 0 && { failedKinds: kinds }),
+      ...defined({ error: hasFailed ? this.error : undefined }),
     }
   }
 }

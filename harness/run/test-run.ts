@@ -12,6 +12,7 @@ import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import type { Clock } from '../clock.ts'
+import { milliseconds } from '../clock.ts'
 import type { Environment, NodeWatch, RunningCluster } from '../cluster/cluster.ts'
 import { EventStorm } from '../cluster/sim/scheduler.ts'
 import { BrokenClient, EnvironmentError, FaultWithoutEffect, messageOf } from '../errors.ts'
@@ -34,6 +35,7 @@ import { Ending } from './ending.ts'
 import { Interpreter } from './interpreter.ts'
 import { shapeChecks } from './shapes.ts'
 import { StallDetector } from './stall.ts'
+import { Suspects } from './suspects.ts'
 import { watchClocks, watchLeaders } from './watchers.ts'
 
 /** Usual deadline for the cluster to become ready, at its start and after the last heal; ms. */
@@ -67,6 +69,7 @@ export class TestRun {
   private readonly stall: StallDetector
   private readonly writeFailure = new AbortController()
   private readonly answers: AnswerTracker
+  private readonly suspects: Suspects | undefined
   private readonly safe: ReadonlySet<string>
   private readonly nodeFailure = new AbortController()
   /** Aborts when the user interrupts the run, or when a node has failed for good. */
@@ -97,6 +100,7 @@ export class TestRun {
     this.stall = new StallDetector(run)
     this.safe = new Set(this.workload.safe)
     this.answers = new AnswerTracker(this.safe)
+    this.suspects = run.progress ? undefined : new Suspects(milliseconds(run.operationTimeoutMs))
     this.signal = AbortSignal.any([options.signal, this.nodeFailure.signal])
     this.recorder = new Recorder({
       clock: this.clock,
@@ -107,6 +111,7 @@ export class TestRun {
         this.stall.handleEvent(event)
         if (event.process === 'nemesis') return
         this.answers.handleEvent(event)
+        this.suspects?.handleEvent(event)
         this.plan.observe?.(event)
       },
       // Without a history there is nothing to check: stop the run, but keep what was written.
@@ -267,6 +272,7 @@ export class TestRun {
       recorder,
       answers,
       stall,
+      suspects: this.suspects,
       safe,
       signal,
       environment: this.options.environment,

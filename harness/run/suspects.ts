@@ -1,0 +1,34 @@
+/**
+ * The parts of a system that may be dead while the rest serves: nodes whose last operation timed out, and kinds of
+ * operations that got answers once, but not the last time. A node that refuses an operation is alive, because a follower
+ * may do that for ever.
+ */
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { isAnswered } from './answers.ts'
+
+export class Suspects {
+  readonly nodes = new Set<string>()
+  readonly kinds = new Set<string>()
+  private readonly answeredKinds = new Set<string>()
+  /** By process: when its pending operation began, ns. */
+  private readonly invokedAt = new Map<HistoryEvent['process'], number>()
+
+  constructor(private readonly timeoutNs: number) {}
+
+  /** @param event of a client */
+  handleEvent(event: HistoryEvent): void {
+    const { type, process, time, node, f } = event
+    if (type === 'invoke') {
+      this.invokedAt.set(process, time)
+      return
+    }
+    const isLate = time - this.invokedAt.get(process)! >= this.timeoutNs
+    this.invokedAt.delete(process)
+    if (isAnswered(event)) {
+      this.answeredKinds.add(f)
+      this.kinds.delete(f)
+    } else if (this.answeredKinds.has(f)) this.kinds.add(f)
+    if (isLate && !isAnswered(event)) this.nodes.add(node!)
+    else this.nodes.delete(node!)
+  }
+}
