@@ -14,6 +14,11 @@ export interface Client<C extends Call = Call> {
    */
   invoke(call: C, signal: AbortSignal): Promise<C['value']>
   close(): Promise<void>
+  /**
+   * More operations that are safe with this system: if one gets no answer, it has no effect. An example is a `dequeue`
+   * whose message the broker delivers again unless the client acknowledges it.
+   */
+  readonly safe?: readonly C['f'][]
 }
 
 export interface ClientContext<O extends Options = Options> {

@@ -102,9 +102,9 @@ export type RemovableSetCall =
 export type QueueCall =
   | { readonly f: 'enqueue'; readonly value: number }
   /**
-   * Invoked with null; completes with an element, or null if the queue is empty. The client acknowledges only what it
-   * returns, so an element stays in the queue, or returns to it, if the call fails. An element that another client has
-   * received and not acknowledged is in the queue.
+   * Invoked with null; completes with an element, or null if the queue is empty. An element that another client has
+   * received and not acknowledged is in the queue. A dequeue with an unknown outcome may have taken an element, unless the
+   * client lists `dequeue` as safe.
    */
   | { readonly f: 'dequeue'; readonly value: number | null }
 

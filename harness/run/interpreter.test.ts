@@ -126,6 +126,30 @@ describe('clients', () => {
     expect(types).toEqual(['0 invoke', '0 fail', ...ok, '0 invoke', '0 fail'])
   })
 
+  test('a call that the client lists as safe is a fail when it times out', async () => {
+    const clock = new Scheduler()
+    const types: string[] = []
+    const interpreter = new Interpreter<Call>({
+      threads: 1,
+      clock,
+      safe: new Set(),
+      timeoutMs: 100,
+      nodeOf: () => 'n1',
+      record: (event) => {
+        if (event.type !== 'invoke') types.push(`${event.f} ${event.type}`)
+        return { ...event, index: types.length, time: 0 }
+      },
+      open: async () => ({
+        invoke: () => new Promise(() => {}),
+        close: async () => {},
+        safe: ['dequeue'],
+      }),
+    })
+    const generator = sequence<Call>(once({ f: 'dequeue', value: null }), once(write))
+    await clock.run(interpreter.run(generator, new AbortController().signal))
+    expect(types).toEqual(['dequeue fail', 'write info'])
+  })
+
   test.each([
     ['at once', 5, ['0 invoke', '0 info']],
     // The operation has timed out before; another has begun.

@@ -71,11 +71,17 @@ export class Interpreter<C extends Call> {
   private broken: BrokenClient | undefined
   /** Where the events of the current generator go. */
   private record: InterpreterOptions<C>['record']
+  /** The workload's safe operations, and those of the system's clients. */
+  private readonly rules: {
+    readonly safe: Set<string>
+    readonly checkShape: ShapeCheck | undefined
+  }
 
   constructor(private readonly options: InterpreterOptions<C>) {
     const { threads, nodeOf, firstProcess = 0 } = options
     this.threadNumbers = Array.from({ length: threads }, (_, thread) => thread)
     this.record = options.record
+    this.rules = { safe: new Set(options.safe), checkShape: options.checkShape }
     this.free = [...this.threadNumbers]
     this.threadOf = (process) => process % threads
     this.threads = this.threadNumbers.map((number) => ({
@@ -234,7 +240,7 @@ export class Interpreter<C extends Call> {
       this.perform(thread, thread.connection, call)
     } catch (error) {
       if (thread.callCount === turn)
-        this.completeCall(thread, outcomeOfError(this.options, call, error))
+        this.completeCall(thread, outcomeOfError(this.rules, call, error))
     }
   }
 
@@ -247,16 +253,17 @@ export class Interpreter<C extends Call> {
 
   /** An answer that arrives after the thread got another client belongs to an operation that had timed out. */
   private connect(thread: Thread<C>, client: Client<C>): Connection<C> {
+    for (const f of client.safe ?? []) this.rules.safe.add(f)
     const connection: Connection<C> = {
       client,
       onAnswer: (value) => {
         if (thread.connection === connection && thread.call !== undefined)
-          this.completeCall(thread, outcomeOfAnswer(this.options, thread.call, 'ok', value))
+          this.completeCall(thread, outcomeOfAnswer(this.rules, thread.call, 'ok', value))
       },
       onError: (error) => {
         this.endRunIfBroken(error)
         if (thread.connection === connection && thread.call !== undefined)
-          this.completeCall(thread, outcomeOfError(this.options, thread.call, error))
+          this.completeCall(thread, outcomeOfError(this.rules, thread.call, error))
       },
     }
     return connection
@@ -303,7 +310,7 @@ export class Interpreter<C extends Call> {
       const { abort, call } = thread
       this.completeCall(
         thread,
-        indeterminateOutcome(this.options, call, `timed out after ${timeoutMs} ms`),
+        indeterminateOutcome(this.rules, call, `timed out after ${timeoutMs} ms`),
       )
       abort.abort()
     })

@@ -20,5 +20,5 @@ export const openQueue = async ({ cluster, node }: ClientContext): Promise<Clien
     },
     count: () => countUnacknowledged(connection),
   })
-  return clientOn(connection, perform, classifyError)
+  return { ...clientOn(connection, perform, classifyError), safe: ['dequeue'] }
 }

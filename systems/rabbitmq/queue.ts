@@ -29,7 +29,7 @@ export const openQueue = async (context: ClientContext): Promise<Client<QueueCal
     },
     count: (signal) => ask(node, 'count', signal),
   })
-  return clientOn(connection, perform, classifyError)
+  return { ...clientOn(connection, perform, classifyError), safe: ['dequeue'] }
 }
 
 /** Receives one message; undefined if none is ready. */
