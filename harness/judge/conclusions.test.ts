@@ -16,6 +16,9 @@ describe('an expected violation', () => {
     ['may be one of several', [showing('stale')], 'lost,stale', 0],
     ['does not hide another anomaly of the same run', [showing('lost', 'unexpected')], 'lost', 1],
     ['does not hide an anomaly of another run', [showing('lost'), showing('stale')], 'lost', 1],
+    ['needs no verdict on the other runs', [showing('lost'), without('vacuous')], 'lost', 0],
+    ['does not hide an error of another run', [showing('lost'), without('run-lost')], 'lost', 253],
+    ['does not hide an interrupt', [showing('lost'), without('interrupted')], 'lost', 130],
     ['is unknown if no run shows it', [valid], 'lost', 2],
     ['leaves an infrastructure failure as it is', [without('not-ready')], 'lost', 253],
   ] as const)('%s', (_, verdicts, expected, code) => {

@@ -3,9 +3,9 @@ import {
   type Conclusion,
   conclude,
   type Outcome,
+  outcomeOfReason,
   outcomes,
   type Reason,
-  VALID,
 } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 
@@ -48,7 +48,11 @@ const applyExpectation = (
   if (plain.outcome !== 'violation')
     return { ...plain, expected: `${wanted}, but there is no verdict` }
   const others = [...new Set(found)].filter((type) => !types.includes(type))
-  if (others.length === 0) return { ...VALID, expected: `${wanted}: found it` }
+  if (others.length === 0) {
+    // Other runs need no verdict, but an error or an interrupt is never a success.
+    const failures = plain.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
+    return { ...conclude(failures), expected: `${wanted}: found it` }
+  }
   const also = found.some((type) => types.includes(type)) ? 'and also ' : ''
   return { ...plain, expected: `${wanted}, ${also}found ${others.join(', ')}` }
 }
