@@ -71,27 +71,27 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     ? performanceWithin(goals, isProgram ? plan.checkers.set : undefined)
     : undefined
   const checkers = { ...plan.checkers, ...defined({ progress, performance }) }
-  return { ...plan, checkers: withRunCheckers(run, workload, checkers) }
+  const isScripted = run.schedule.calls !== undefined
+  const wrapped = Object.entries<Checker>(checkers).map(([name, check]) => [
+    name,
+    withinTolerance(isScripted ? forScript(check, workload.safe) : check),
+  ])
+  return { ...plan, checkers: withRunCheckers(run, Object.fromEntries(wrapped)) }
 }
 
 /**
  * Adds the checkers of the run as a whole. A crash and a malformed answer come first, because other anomalies often
  * follow from them, and reports and hunts lead with the first one.
  */
-const withRunCheckers = (
+export const withRunCheckers = (
   { schedule, lenientFaults }: RunRecord,
-  { safe }: Workload,
   own: Checkers,
 ): Checkers => {
-  const isScripted = schedule.calls !== undefined
-  const wrap = (check: Checker): Checker =>
-    withinTolerance(isScripted ? forScript(check, safe) : check)
   const first = { 'run-processes': withinTolerance(processes), 'run-answers': answers }
   const last = {
     'run-recovery': recovery,
     'run-completion': completion,
     'run-faults': faultsTookEffect({ planned: schedule.episodes.length, isLenient: lenientFaults }),
   }
-  const wrapped = Object.entries(own).map(([name, check]) => [name, wrap(check)])
-  return { ...first, ...Object.fromEntries(wrapped), ...last }
+  return { ...first, ...own, ...last }
 }

@@ -16,7 +16,13 @@ import { noteAssumptions } from './assumptions.ts'
 import { compareWithStored, type Rechecked } from './check-again.ts'
 import { explainViolation } from './explanation.ts'
 import { describeInference } from './infer-model.ts'
-import { findStoredVerdict, type JudgeInput, loadHistory, type ReportMode } from './input.ts'
+import {
+  findRun,
+  findStoredVerdict,
+  type JudgeInput,
+  loadHistory,
+  type ReportMode,
+} from './input.ts'
 import { type CheckLimits, startLimits } from './limits.ts'
 import { findLogNotes } from './node-logs.ts'
 import { judgeHistory, withNotes, withReasons } from './record.ts'
@@ -70,7 +76,7 @@ const runCheckers = async (
   say: (step: JudgeStep) => void,
 ): Promise<Rechecked> => {
   const input = await withModel(task.input, history)
-  const checkers = await selectCheckers(input)
+  const checkers = await addRunCheckers(input, await selectCheckers(input))
   const stored = await findStoredVerdict(input)
   say({ kind: 'loaded' })
   const limits = startLimits(task.limits)
@@ -92,6 +98,16 @@ const runCheckers = async (
   const explained = await withExplanation(task, verdict, checkers, history)
   say({ kind: 'verdict', verdict: explained })
   return { verdict: explained, replaces }
+}
+
+/** Whatever model the user chooses, a run must not have crashed, and must have reached its end. */
+const addRunCheckers = async (
+  { path, choice }: JudgeInput,
+  chosen: Readonly<Record<string, Checker>>,
+): Promise<Readonly<Record<string, Checker>>> => {
+  const found = choice === undefined ? undefined : await findRun(path)
+  if (found === undefined) return chosen
+  return (await import('./plan-workload.ts')).withRunCheckers(found.run, chosen)
 }
 
 /** A note on the inferred model, if any. */

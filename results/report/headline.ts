@@ -11,7 +11,7 @@ import { count, counted, line, listed } from './text.ts'
 export type Tone = 'good' | 'bad' | 'unsure' | 'broken'
 
 export interface Headline {
-  /** `VIOLATION`, `VALID`, `UNKNOWN`, `INFRASTRUCTURE FAILURE`, `INTERRUPTED`, `MALFORMED`. */
+  /** `VIOLATION`, `VALID`, `UNKNOWN`, `INFRASTRUCTURE FAILURE`, `INTERRUPTED`, `MALFORMED`, `USAGE ERROR`. */
   readonly word: string
   readonly tone: Tone
   readonly sentence: string
@@ -30,9 +30,13 @@ export const headline = (findings: Findings): Headline => {
     case 'unknown':
       return { word: 'UNKNOWN', tone: 'unsure', sentence: describeUnknown(findings) }
     case 'error':
-      return hasReason(verdict, 'malformed-input')
-        ? { word: 'MALFORMED', tone: 'broken', sentence: `${line(verdict.input)}: ${problem}` }
-        : { word: 'INFRASTRUCTURE FAILURE', tone: 'broken', sentence: problem }
+      if (hasReason(verdict, 'malformed-input'))
+        return { word: 'MALFORMED', tone: 'broken', sentence: `${line(verdict.input)}: ${problem}` }
+      return {
+        word: hasReason(verdict, 'usage') ? 'USAGE ERROR' : 'INFRASTRUCTURE FAILURE',
+        tone: 'broken',
+        sentence: problem,
+      }
     case 'interrupted':
       return { word: 'INTERRUPTED', tone: 'unsure', sentence: describeInterrupted(findings) }
   }
@@ -78,7 +82,7 @@ const describeInterrupted = (findings: Findings): string =>
 /** What the vendor promises, in the vendor's words. */
 export const promised = ({ run }: Findings): string =>
   run === undefined
-    ? 'unknown: this history has no run.json beside it'
+    ? 'unknown: the history was checked against a model, not a promise'
     : `${line(run.claim.model, 60)}: ${line(run.claim.says, 300)}`
 
 /** Each anomaly in the checker's words, or what every checker concluded. */
