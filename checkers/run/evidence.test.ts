@@ -89,3 +89,13 @@ test.each<[UnknownCode, string | undefined, unknown]>([
   const check = forScript(() => ({ valid: 'unknown', reason: 'why', code }), ['read'])
   expect(check(historyOf(read(1, error ? { error } : {})), unlimited).valid).toBe(valid)
 })
+
+test('a script whose writes all fail is valid only if a fault can explain that', () => {
+  const check = forScript(
+    () => ({ valid: 'unknown', reason: '', code: 'too-few-operations' }),
+    ['read'],
+  )
+  const refused = read(2, { error: 'refused' }).map((event) => ({ ...event, f: 'write' }))
+  expect(check(historyOf(read(1), refused), unlimited).valid).toBe('unknown')
+  expect(check(historyOf(read(1), refused, episode(1.5, 3)), unlimited).valid).toBe(true)
+})

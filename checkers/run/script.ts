@@ -3,7 +3,9 @@
  * those calls fail, so it needs less than a whole workload does. `recovery.ts` still demands that the system serves.
  */
 import type { Checker } from '../core/checker.ts'
-import type { History } from '../core/history/history.ts'
+import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
+import { readEpisodes } from '../shared/fault-events.ts'
+import { isAnswer } from './availability.ts'
 
 /**
  * Makes a checker accept a run in which some kind of operation never succeeded, or in which reads saw nothing.
@@ -16,8 +18,21 @@ export const forScript = (check: Checker, reads: readonly string[]): Checker =>
     const { code, reason: _, ...rest } = verdict
     const isEnough =
       code === 'too-few-operations' || (code === 'vacuous' && hasRead(history, reads))
-    return isEnough ? { ...rest, valid: true } : verdict
+    return isEnough && !refusesWrites(history, reads) ? { ...rest, valid: true } : verdict
   }, check)
+
+/** Whether writes were tried and none was answered, although no fault explains it. */
+const refusesWrites = (history: History, reads: readonly string[]): boolean => {
+  const { type, process, f } = history.columns
+  let hasTried = false
+  for (let position = 0; position < history.length; position++) {
+    if (type[position] !== INVOKE || process[position] === NEMESIS) continue
+    if (reads.includes(history.fs[f[position]!]!)) continue
+    if (isAnswer(history, position)) return false
+    hasTried = true
+  }
+  return hasTried && readEpisodes(history).length === 0
+}
 
 const hasRead = (history: History, reads: readonly string[]): boolean => {
   for (const { type, f } of history) if (type === 'ok' && reads.includes(f)) return true

@@ -135,10 +135,18 @@ describe('a scripted run', () => {
   const calls = [{ at: 0.1, thread: 0, f: 'write', key: 0, value: 1 }]
   const script = { workload: 'register', schedule: { episodes: [], calls } }
 
-  test('is valid although its only call failed, if the system serves afterwards', async () => {
+  test.each([
+    [
+      'is valid if a fault explains it',
+      [{ at: 0.05, for: 0.5, fault: 'pause', plan: { targets: ['n1'] } }],
+      [],
+    ],
+    ['is unknown without a fault', [], ['too-few-operations']],
+  ])('whose only call failed %s', async (_, episodes, objections) => {
     let count = 0
     const mistake: Mistake = () => (count++ === 0 ? refuse() : undefined)
-    expect((await judge({ ...script, mistake })).objections).toEqual([])
+    const judged = await judge({ ...script, schedule: { episodes, calls }, mistake })
+    expect(judged.objections).toEqual(objections)
   })
 
   test.each<[string, Mistake]>([
