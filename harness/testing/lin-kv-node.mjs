@@ -8,8 +8,11 @@
 //   die            serves 20 requests, and refuses all later ones
 //   hang           serves 20 requests, and ignores all later ones
 //   read-only      serves 20 requests, and then only reads
+//   no-write       serves 20 requests, and then everything but plain writes
+//   mute-n1        n0 is correct, and n1 ignores all clients
 //   crash          throws an uncaught TypeError at the 21st request
 //   garbage        answers every third read without a value
+//   garbage-code   answers every third read with an error whose code is a text
 //   print-garbage  prints a line that is no message at the 21st request
 //
 // An argument that starts with "@" names a file that contains the mode, so that one command can change its behaviour.
@@ -32,6 +35,7 @@ const error = (code) => ({ type: 'error', code })
 const handlers = {
   read: ({ key }) => {
     if (mode === 'garbage' && ++counts.reads % 3 === 0) return { rubbish: true }
+    if (mode === 'garbage-code' && ++counts.reads % 3 === 0) return error('banana')
     return values.has(key) ? { value: values.get(key) } : error(errors.missingKey)
   },
   write: ({ key, value }) => {
@@ -55,6 +59,7 @@ const answer = (body) => {
     if (mode === 'hang') return undefined
     if (mode === 'die') return error(errors.unavailable)
     if (mode === 'read-only' && body.type !== 'read') return error(errors.unavailable)
+    if (mode === 'no-write' && body.type === 'write') return error(errors.unavailable)
     if (mode === 'crash') throw new TypeError('the log has a hole')
     if (mode === 'print-garbage') console.log('debug: here')
   }
@@ -63,6 +68,7 @@ const answer = (body) => {
 
 createInterface({ input: process.stdin }).on('line', (line) => {
   const { src, dest, body } = JSON.parse(line)
+  if (mode === 'mute-n1' && dest === 'n1' && body.type !== 'init') return
   const fields = answer(body)
   if (fields === undefined) return
   const reply = { type: `${body.type}_ok`, in_reply_to: body.msg_id, ...fields }

@@ -61,6 +61,7 @@ export const openWith =
 
 const readAnswer = <Answer>(type: string, answer: Body, schema?: z.ZodType<Answer>): Answer => {
   if (answer.type === 'error') {
+    if (!Number.isInteger(answer.code)) throw new MalformedAnswer(answer, 'an integer as code')
     const code = answer.code as number
     const text = `error ${code}: ${String(answer.text ?? 'no text').slice(0, 300)}`
     throw isDefinite(code) ? new Refusal(code, text) : new Error(text)

@@ -15,7 +15,7 @@ export const formatOutOfBounds = (
 ): Anomaly | undefined => {
   const [example] = misreads
   if (example === undefined) return undefined
-  const { start, end, value, lower, upper } = example
+  const { start, end, value, lower, upper, isCurrent } = example
   const { process } = history.columns
   const [low, high] = hasNegativeAdds(history)
     ? [
@@ -27,10 +27,12 @@ export const formatOutOfBounds = (
     type === 'too-low'
       ? `the adds acknowledged before the read began make it ${lower} at least${low}`
       : `the adds attempted before the read was over make it ${upper} at most${high}`
+  const outside = `the adds attempted before the read was over allow only ${lower} to ${upper}`
   const summary =
     `${pluralize(misreads.length, 'read')} ${type.replace('-', ' ')}: process ${process[start]} read ${value} ` +
-    `between ${history.moment(start)} and ${history.moment(end)}, but ${why}`
-  return makeAnomaly(history, type, summary, [start, ...findProof(history, example, initial)])
+    `between ${history.moment(start)} and ${history.moment(end)}, but ${isCurrent ? why : outside}`
+  const adds = isCurrent ? findProof(history, example, initial) : []
+  return makeAnomaly(history, type, summary, [start, ...adds])
 }
 
 const hasNegativeAdds = ({ columns: { f, value }, fs, length }: History): boolean => {

@@ -14,6 +14,8 @@ export interface Misread {
   readonly value: number
   readonly lower: number
   readonly upper: number
+  /** Whether it had to see the acknowledged adds. */
+  readonly isCurrent: boolean
 }
 
 export class Bounds {
@@ -26,10 +28,10 @@ export class Bounds {
   /** By invocation of a pending read: the acknowledged sums at that moment. */
   private readonly begun = new Map<number, readonly [up: number, down: number]>()
 
-  /** @param counts whether the read invoked at a position is checked */
+  /** @param counts whether the read invoked at a position must see the acknowledged adds; others may see any of them */
   constructor(
     private readonly history: History,
-    initial: number,
+    private readonly initial: number,
     private readonly counts: (start: number) => boolean,
     meter: Meter,
   ) {
@@ -73,16 +75,16 @@ export class Bounds {
 
   private read(end: number): void {
     const start = this.history.columns.partner[end]!
-    const [ackedUp, ackedDown] = this.begun.get(start)!
+    const isCurrent = this.counts(start)
+    const [ackedUp, ackedDown] = isCurrent ? this.begun.get(start)! : [this.initial, 0]
     this.begun.delete(start)
     const value = this.whole(this.history.columns.value.at(end), start)
-    if (!this.counts(start)) return
     const { triedUp, triedDown } = this.sums
     const lower = ackedUp + triedDown
     const upper = triedUp + ackedDown
-    this.reads++
-    if (value < lower) this.low.push({ start, end, value, lower, upper })
-    if (value > upper) this.high.push({ start, end, value, lower, upper })
+    if (isCurrent) this.reads++
+    if (value < lower) this.low.push({ start, end, value, lower, upper, isCurrent })
+    if (value > upper) this.high.push({ start, end, value, lower, upper, isCurrent })
   }
 
   private whole(value: unknown, start: number): number {

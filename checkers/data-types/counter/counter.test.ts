@@ -117,6 +117,12 @@ describe('a counter whose final reads alone count', () => {
     })
   })
 
+  test('must never show a sum that the attempted adds cannot make', () => {
+    const judge = (early: number) =>
+      final(lines(...add(2), ...add(-1), ...read(1, early), ...add(5), ...read(1, 6)), unlimited)
+    expect([-2, -1, 2, 3].map((early) => judge(early).valid)).toEqual([false, true, true, false])
+  })
+
   test('must show the same at every node in the end', () => {
     const events = [...lines(...add(3), ...read(1, 0), ...read(2, 3), ...read(1, 2))]
     const at = (nodes: readonly string[]) =>

@@ -6,8 +6,8 @@
  * These are the bounds of Jepsen's `counter`, extended by negative adds. They are necessary for
  * linearizability, not sufficient: each read is checked alone. The model `counter` of `linearizable` is exact.
  *
- * `reads: 'final'` checks only the last reads of each node, for replicas that may lag. Sums must stay within
- * 2^53. O(n).
+ * `reads: 'final'` is for replicas that may lag: only the last reads of each node must count the acknowledged adds, and
+ * earlier ones may count any of the attempted adds. Sums must stay within 2^53. O(n).
  */
 import type { Checker, CheckerPlugin, InitialValues } from '../../core/checker.ts'
 import { type History, NEMESIS, NONE, OK } from '../../core/history/history.ts'
