@@ -17,8 +17,8 @@ const short = '--time-limit 1 --rate 100 --seed 1 --operation-timeout 1 --recove
   ' ',
 )
 
-const runProgram = (mode: string) =>
-  schism('test', '--program', `node ${node} ${mode}`, '-w', 'lin-kv', '--nodes', '1', ...short)
+const runProgram = (mode: string, nodes = '1') =>
+  schism('test', '--program', `node ${node} ${mode}`, '-w', 'lin-kv', '--nodes', nodes, ...short)
 
 const readVerdict = (): VerdictRecord =>
   JSON.parse(readFileSync(join(latest, 'verdict.json'), 'utf8'))
@@ -34,9 +34,11 @@ test.each([
   ['correct', 0, undefined],
   ['refuse', 2, undefined],
   ['read-only', 2, undefined],
+  ['no-write', 2, undefined],
   ['lose-writes', 1, expect.any(String)],
   ['crash', 1, 'crash'],
   ['garbage', 1, 'malformed-answer'],
+  ['garbage-code', 1, 'malformed-answer'],
   ['print-garbage', 1, 'protocol-error'],
 ])(
   'a program in the mode %s exits with %i, also when it is checked again',
@@ -45,11 +47,27 @@ test.each([
     const verdict = readVerdict()
     expect([verdict.anomalies[0]?.type, errorsOf(verdict)]).toEqual([type, []])
     expect((await schism('check', latest)).exitCode).toBe(code)
+    // A chosen level replaces the workload's checkers, not those of the run.
+    if (mode !== 'refuse')
+      expect((await schism('check', latest, '--consistency', 'linearizable')).exitCode).toBe(code)
   },
 )
 
 test.each(['die', 'hang'])('a program in the mode %s makes no progress', async (mode) => {
   expectNoProgress((await runProgram(mode)).exitCode)
+})
+
+test('a node that answers no client leaves the run without a verdict', async () => {
+  expect((await runProgram('mute-n1', '2')).exitCode).toBe(2)
+  expect(readVerdict().reasons.map(({ code }) => code)).toContain('not-recovered')
+})
+
+test('a program that ends before it serves is not ready, and the report quotes its exception', async () => {
+  const { exitCode } = await schism('test', '--program', 'node missing.mjs', '-w', 'echo')
+  expect([exitCode, errorsOf(readVerdict())]).toMatchObject([
+    253,
+    [{ code: 'not-ready', message: expect.stringContaining('Cannot find module') }],
+  ])
 })
 
 test('the report of a crash names the node and the exception', async () => {

@@ -148,7 +148,9 @@ export class ProgramNode {
   /** A sentence about this node, followed by its last output. */
   describe(what: string): string {
     const { unfinished, lastLine, errors } = this
+    const { logLine } = quoteLoggedError(this.output)
     const output = [
+      logLine === undefined || errors.end.includes(logLine) ? '' : `its log says: ${logLine}`,
       unfinished === ''
         ? ''
         : `it has printed half a line, without a line break: ${quote(unfinished)}`,

@@ -85,7 +85,7 @@ class ProcessCluster {
       },
       failed: (observation, message) => {
         this.hasFailed = true
-        if (this.observe === undefined) this.failure ??= new EnvironmentError(message)
+        if (this.observe === undefined) this.failure ??= new EnvironmentError(message, 'not-ready')
         else this.observe(observation)
         // The run ends, so nobody needs to wait for answers.
         for (const conversation of this.conversations) void conversation.close()
