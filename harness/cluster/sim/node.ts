@@ -2,6 +2,7 @@
  * One simulated node: a program that is started, killed, paused and restarted. Its timers and messages belong to one
  * run of the program. Those that are due during a pause wait for its end; after a kill they never come.
  */
+import { UsageError } from '../../errors.ts'
 import type { Skew } from '../../plugin/capabilities/clocks.ts'
 import type { Body, Message, Program, StartProgram, World } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
@@ -125,11 +126,13 @@ export class SimNode {
     if (this.state === 'paused') this.waiting.push(() => this.receive(message))
     if (this.state !== 'running') return
     this.work++
+    let result: unknown
     try {
-      this.program!.receive(message)
+      result = this.program!.receive(message)
     } catch (error) {
       this.fail(error)
     }
+    if (result instanceof Promise) refusePromise(this.name, result)
   }
 
   /** How far the wall clock is ahead. */
@@ -216,4 +219,10 @@ export class SimNode {
     this.kill()
     this.context.failed(this.name, error)
   }
+}
+
+/** The simulation can neither order what a promise does later, nor see its errors. */
+const refusePromise = (node: string, promise: Promise<unknown>): never => {
+  promise.catch(() => {})
+  throw new UsageError(`${node}: receive returned a promise; expected a synchronous function`)
 }
