@@ -13,10 +13,14 @@ export const classifyError = (error: unknown, otherwise: ReasonCode = 'bug'): Re
   message: messageOf(error),
 })
 
+/** Errors of the file system that only a path from the user can cause. */
+const BAD_PATHS = ['ENOTDIR', 'EISDIR', 'ENAMETOOLONG', 'ELOOP']
+
 const findReasonCode = (error: unknown): ReasonCode | undefined => {
   if (error instanceof Interrupted) return 'interrupted'
   if (error instanceof EnvironmentError) return error.kind
   if (error instanceof DiskError || Object(error).code === 'ENOSPC') return 'disk-full'
+  if (BAD_PATHS.includes(Object(error).code)) return 'usage'
   if (error instanceof FormatError) return 'malformed-input'
   return error instanceof UsageError || error instanceof StoreError ? 'usage' : undefined
 }

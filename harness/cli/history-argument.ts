@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { findingFiles } from '../../results/finding.ts'
 import { files } from '../../results/store.ts'
-import { findRunFolder } from '../replay/find-run.ts'
+import { findRunFolder, isFileOfRun } from '../replay/find-run.ts'
 import type { Values } from './command.ts'
 import { storeOf, type storeOption } from './shared-options.ts'
 
@@ -14,7 +14,11 @@ export const historyArgument = {
 
 /** The path of a file or a folder. What looks like a path stays as it is, and reading it reports what is wrong. */
 export const findHistory = (args: Values<typeof storeOption>, text: string): string => {
-  const isPlan = [findingFiles.plan, files.run].some((name) => name === basename(text))
+  const name = basename(text)
+  const isBesideHistory =
+    name === findingFiles.plan || (isFileOfRun(text) && name !== files.history)
   const isPath = text === '-' || existsSync(text) || /[./]/.test(text.replace(/\/F\d+$/, ''))
-  return isPath && !(isPlan && existsSync(text)) ? text : findRunFolder(storeOf(args), text)
+  return isPath && !(isBesideHistory && existsSync(text))
+    ? text
+    : findRunFolder(storeOf(args), text)
 }

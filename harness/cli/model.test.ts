@@ -34,14 +34,15 @@ test('an option has one description in all commands, or is listed with its meani
 describe('RUN', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'schism-model-'))
   const schism = commandIn({ cwd })
-  const names = { id: '', folder: '', file: '', latest: 'latest', finding: 'finding' }
+  const names = { id: '', folder: '', file: '', report: '', latest: 'latest', finding: 'finding' }
   afterAll(() => rmSync(cwd, { recursive: true }))
 
   beforeAll(async () => {
     const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3')
     cpSync(finding, join(cwd, 'finding'), { recursive: true })
     const { folder } = JSON.parse((await schism('replay', 'finding', '--json')).stdout)
-    Object.assign(names, { id: basename(folder), folder, file: join(folder, 'run.json') })
+    const [file, report] = [join(folder, 'run.json'), join(folder, 'report.html')]
+    Object.assign(names, { id: basename(folder), folder, file, report })
   }, 120_000)
 
   test.each(Object.keys(names) as (keyof typeof names)[])('may be given as %s', async (kind) => {
@@ -57,6 +58,15 @@ describe('RUN', () => {
       const { exitCode, stderr } = await schism(...args)
       expect(exitCode, `${args.join(' ')}: ${stderr}`).toBe(code)
     }
+  })
+
+  test.each([
+    ['replay', 'finding/plan.json/x'],
+    ['show', 'x'.repeat(300)],
+    ['merge', 'finding/plan.json'],
+    ['replay', 'finding', '--workload', 'set'],
+  ])('is refused as a usage error: %s %s', async (...args) => {
+    expect((await schism(...args)).exitCode).toBe(254)
   })
 
   test('of a simulation is minimized, and the finding replays', async () => {

@@ -5,6 +5,7 @@ import { resolveRun } from '../../results/archive/resolve.ts'
 import { listCampaignFolders, readCampaign } from '../../results/campaign.ts'
 import { findingFiles } from '../../results/finding.ts'
 import { type KnownBug, readKnownBugs } from '../../results/known-bug.ts'
+import { EXECUTED } from '../../results/schedule.ts'
 import { files, StoreError } from '../../results/store.ts'
 import { suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
@@ -22,8 +23,7 @@ export const listKnownBugs = (): ReadonlyMap<string, KnownBug> =>
 export const findRunArgument = (store: string, text: string): FoundRun => {
   if (statSync(text, { throwIfNoEntry: false })?.isFile()) {
     const folder = resolve(dirname(text))
-    const isOfRun = [files.run, files.history, files.verdict].some((one) => one === basename(text))
-    return isOfRun ? withPlan(folder) : { folder, planFile: text }
+    return isFileOfRun(text) ? withPlan(folder) : { folder, planFile: text }
   }
   if (existsSync(join(text, findingFiles.plan))) return withPlan(resolve(text))
   try {
@@ -39,6 +39,10 @@ export const findRunArgument = (store: string, text: string): FoundRun => {
     throw new UsageError(`unknown run or bug ${JSON.stringify(text)}${suggestion(text, similar)}`)
   }
 }
+
+/** Whether a path is one of the files that schism writes into a run's folder. */
+export const isFileOfRun = (path: string): boolean =>
+  [...Object.values(files), EXECUTED].some((name) => name === basename(path))
 
 /** For commands that read a history. @throws UsageError for a known bug, which has none */
 export const findRunFolder = (store: string, text: string): string => {
@@ -63,6 +67,7 @@ const findCampaignRun = (store: string, text: string): string | undefined => {
     .filter((campaign) => campaign.name === (name ?? campaign.name))
     .flatMap(({ findings }) => findings.filter((finding) => finding.id === id))
   if (found.length === 1) return found[0]!.run
+  if (found.length === 0) throw new UsageError(`${text}: no campaign in ${store} has this finding`)
   throw new UsageError(
     `${text}: ${found.length} campaigns have this finding; expected one, as CAMPAIGN/${id}`,
   )

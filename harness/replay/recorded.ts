@@ -51,6 +51,8 @@ export const loadRecorded = async (stored: FoundRun, changes: Changes = {}): Pro
   const source =
     'knownBug' in stored ? readKnownBug(stored.knownBug, isControl) : readFolder(stored)
   const { system, userSystem, variables } = source.system
+  if (source.system.workloadFile === undefined && workloadFile !== undefined)
+    throw new UsageError(`--workload ${workloadFile}: the run has no workload of your own`)
   const found = await loadSystem({ system, ...defined({ userSystem, variables, workloadFile }) })
   const { workloadFile: _, expect: __, ...request } = source.specify(found)
   if (source.system.workloadFile !== undefined && workloadFile === undefined)

@@ -1,5 +1,6 @@
 import {
   chmodSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -187,7 +188,14 @@ describe('a run is named', () => {
     expect(() => of('2026')).toThrow(/"2026" may be any of .*-b2, .*-a1: give more of it/)
     expect(() => of('20260102T000000-etcd-a2')).toThrow(/did you mean "20260102T000000-etcd-a1"/)
     expect(() => of('x')).toThrow(/no run "x"; "schism runs" lists them/)
-    expect(() => of('./nowhere')).toThrow(/not a run's folder/)
+    expect(() => of('./nowhere')).toThrow(/no such file or folder/)
+    expect(() => of(root)).toThrow(/not a run's folder/)
+  })
+
+  test('by its id also if "schism ci" made it', () => {
+    const folder = join(store, 'ci/runs/20260102T000000-etcd-c3')
+    cpSync(keep('a', 'set'), folder, { recursive: true })
+    expect(resolveRun(store, 'c3')).toBe(folder)
   })
 
   test('exactly, though another one begins with it', () => {

@@ -2,13 +2,13 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { distance } from 'fastest-levenshtein'
-import { files, listRuns, runFolder, StoreError } from '../store.ts'
+import { files, listRuns, runFolder, StoreError, storeFolders } from '../store.ts'
 
 /** The folder of a run. @throws StoreError when there is none or more than one */
 export const resolveRun = (store: string, text: string): string => {
   if (text.includes('/') || existsSync(join(text, files.run))) return asFolder(text)
-  const runs = listRuns(store)
   if (text === 'latest') return latest(store)
+  const runs = [store, ...listInnerStores(store)].flatMap(listRuns)
   const begun = runs.filter(({ id }) => id.startsWith(text))
   const meant = begun.length > 0 ? begun : runs.filter(({ id }) => id.endsWith(text))
   const exact = meant.find(({ id }) => id === text)
@@ -21,6 +21,10 @@ export const resolveRun = (store: string, text: string): string => {
   throw new StoreError(`${quoted(text)} may be any of ${some.join(', ')}${more}: give more of it`)
 }
 
+/** `ci` and `bisect` keep their runs apart, so that they do not change what `latest` means. */
+const listInnerStores = (store: string): readonly string[] =>
+  [join(store, storeFolders.ci, 'runs'), join(store, storeFolders.bisect)].filter(existsSync)
+
 const SHOWN = 4
 
 const quoted = (text: string): string => JSON.stringify(text.slice(0, 130))
@@ -28,6 +32,7 @@ const quoted = (text: string): string => JSON.stringify(text.slice(0, 130))
 const asFolder = (path: string): string => {
   if (existsSync(join(path, files.run)) || existsSync(join(path, files.history)))
     return resolve(path)
+  if (!existsSync(path)) throw new StoreError(`${path}: no such file or folder`)
   throw new StoreError(
     `${path}: not a run's folder: expected ${files.run} and ${files.history} in it`,
   )
