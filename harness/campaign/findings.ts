@@ -139,7 +139,7 @@ export class Findings {
     repeats.violations += Number(isShown)
     repeats.runs += 1 + test.misses
     test.misses = 0
-    finding.says = `the minimized run reproduces it ${repeats.violations} times out of ${repeats.runs}`
+    finding.says = `with other seeds, the minimized run reproduces it ${repeats.violations} times out of ${repeats.runs}`
   }
 
   /** Keeps a finding open until these runs, such as its failing seeds, have ended. */

@@ -1,8 +1,10 @@
 /** Creates the cases of a configuration, with unique names. Stored findings come first. */
+
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { findingFiles, listFindings } from '../../results/finding.ts'
 import { formatReplayCommand } from '../../results/report/console.ts'
+import type { SystemSpec } from '../../results/run.ts'
 import { tally } from '../../results/tally.ts'
 import { mapPaths, type UserSystem } from '../../results/user-system.ts'
 import { UsageError } from '../errors.ts'
@@ -83,7 +85,7 @@ const makeFindingCase = async (
   if (plan === undefined) throw new UsageError('not a finding')
   const system =
     own.get(plan.system) ??
-    (await resolveSystem(requireName(plan.system), { catalog: context.catalog, folder }))
+    (await resolveSystem(requireName(plan), { catalog: context.catalog, folder }))
   const { catalog, spec } = system
   for (const difference of findDifferences(plan, catalog)) context.warn(`${folder}: ${difference}`)
   const { anomaly, others = [] } = plan.violates
@@ -108,10 +110,10 @@ const makeFindingCase = async (
 }
 
 /** A finding may come from anywhere, so only the configuration may name a file to load. */
-const requireName = (system: string): string => {
-  if (!looksLikeFile(system)) return system
+const requireName = ({ system, userSystem }: SystemSpec): string => {
+  if (userSystem === undefined && !looksLikeFile(system)) return system
   throw new UsageError(
-    `system ${system}: expected the name of a system in "runs" or in "schism list"`,
+    `this is a finding of your own system ${system}: add an entry with that name to "runs"`,
   )
 }
 

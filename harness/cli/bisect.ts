@@ -49,7 +49,9 @@ export const bisectCommand = defineCommand({
     const recorded = await openRecorded(args)
     const { run: spec, anomaly } = recorded
     if (anomaly === undefined)
-      throw new UsageError(`${args.run}: expected a finding, or a run with a violation`)
+      throw new UsageError(
+        `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
+      )
     const builds = await listBuilds(args, recorded)
     const progress = createProgress(args)
     const printLine = (line: string): void => progress.printLine(line)

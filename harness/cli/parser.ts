@@ -48,6 +48,12 @@ export const createParser = (argv: readonly string[], { known, signal, done }: P
   return cli
 }
 
+/** A run is judged by a promise, and a history by a consistency level. */
+const RELATED_OPTIONS = new Map([
+  ['promise', 'consistency'],
+  ['consistency', 'promise'],
+])
+
 /** Improves yargs' message with a suggestion. yargs would treat the word after an unknown option as its value. */
 const explainParseError = (
   message: string,
@@ -62,7 +68,11 @@ const explainParseError = (
   const names = ['help', ...options.flatMap(([name, { alias = [] }]) => [name, alias].flat())]
   const stranger = argv.flatMap(optionNames).find((name) => !names.includes(name))
   if (argv.some((word) => word.startsWith('--program'))) names.push(...maelstromOptions)
-  if (stranger !== undefined) return `unknown option --${stranger}${suggestion(stranger, names)}`
+  if (stranger !== undefined) {
+    const meant = RELATED_OPTIONS.get(stranger)
+    const hint = meant && names.includes(meant) ? `; did you mean "${meant}"?` : undefined
+    return `unknown option --${stranger}${hint ?? suggestion(stranger, names)}`
+  }
   if (command !== undefined && message.startsWith('Not enough non-option arguments'))
     return `too few arguments: expected schism ${command.command}`
   const [, bare] = /^Not enough arguments following: (\S+)/.exec(message) ?? []

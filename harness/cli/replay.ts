@@ -81,7 +81,7 @@ export const replayCommand = defineCommand({
     const run = { ...recorded.run, ...defined({ expect }) }
     if ((mode === 'stop-at' || mode === 'branch') && run.cluster !== 'vm')
       throw new UsageError(
-        `--${mode}: only works in the deterministic machine; "schism shrink ${args.run} --cluster vm" finds the violation there`,
+        `--${mode}: only works in the deterministic machine${run.cluster === 'docker' ? `; "schism shrink ${args.run} --cluster vm" finds the violation there` : ''}`,
       )
     const progress = createProgress(args)
     const session = {
@@ -104,6 +104,7 @@ export const replayCommand = defineCommand({
           ? withSeeds({ ...job, spec: { ...run, seed: seeds.first } }, count)
           : Array<Job>(count).fill(job),
         count,
+        isExact,
         ...(isExact && {
           review: (results: readonly RunResult[]) => compareHistories(recorded, results),
         }),

@@ -24,6 +24,8 @@ export interface Batch {
   readonly run: RunRecord
   readonly jobs: Iterable<Job>
   readonly count: number
+  /** Whether all runs are the same by construction, so that their share of violations says nothing. */
+  readonly isExact?: boolean
   readonly execution: Execution
   readonly progress: Progress
   readonly signal: AbortSignal
@@ -57,7 +59,7 @@ export const runAndReport = async (
   const worst = outcomes.flatMap((one) =>
     results.filter(({ verdict }) => verdict.outcome === one),
   )[0]
-  const repeated = count > 1 ? withInterval(share) : undefined
+  const repeated = count > 1 && !batch.isExact ? withInterval(share) : undefined
   if (worst && !worst.report) warn(describeResult(worst))
   for (const reason of [...reasons, ...missing]) warn(reason.message)
   if (args.json) printJson({ folder: worst?.folder, results: verdicts, repeated, ...json })

@@ -25,7 +25,7 @@ export const runArgument = {
 
 export const budgetOption = {
   ...timeLimit,
-  summary: 'time limit for the command, such as 10m; only minimizing (--shrink) comes on top',
+  summary: 'time limit for the command, such as 10m; only minimizing comes on top',
   group: 'execution',
 } as const satisfies CommandOption
 

@@ -52,7 +52,9 @@ export const shrinkCommand = defineCommand({
     const recorded = await openRecorded(args, { cluster: args.parameters.cluster })
     const { run, found, anomaly } = recorded
     if (anomaly === undefined)
-      throw new UsageError(`${args.run}: expected a finding, or a run with a violation`)
+      throw new UsageError(
+        `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
+      )
     const { hunt, isInMemory } = backends[run.cluster]
     const progress = createProgress(args)
     const printLine = (line: string): void => progress.printLine(line)

@@ -33,7 +33,10 @@ export const testCommand = defineCommand({
     ['test redis-sentinel --workload set --faults partition', 'acknowledged writes are lost'],
     ['test etcd --workload register --faults partition,kill,pause', 'stays linearizable'],
     ['test etcd --template isolate-leader-then-heal:for=5', 'a named fault schedule'],
-    ['test etcd --option reads=serializable --faults partition --expect violation', 'stale reads'],
+    [
+      'test etcd --option reads=serializable --faults partition --promise linearizable',
+      'stale reads break a promise that etcd does not make',
+    ],
     ['test raft --cluster sim --bug RA3 --faults partition --runs 20', 'how often a bug shows'],
     [
       'test --compose docker-compose.yml --service redis --client redis --faults kill',

@@ -3,6 +3,7 @@
  * repeat the run. Plain lines of at most 100 columns that read the same in a CI log without colours; only the command
  * and the paths are longer, so that they can be copied.
  */
+import { existsSync } from 'node:fs'
 import chalk from 'chalk'
 import { quote } from 'shlex'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -54,10 +55,8 @@ export const consoleReport = (report: ConsoleReport): string => {
   const [anomaly] = verdict.anomalies
   const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH }
   const shownProof = anomaly && proof(history, anomaly, findings.events, bounds)
-  const hasMessages =
-    run?.cluster === 'programs' || (run?.cluster === 'sim' && run.schedule.calls !== undefined)
-  const messages =
-    hasMessages && anomaly !== undefined ? `${folder}/logs/${MESSAGE_LOG}` : undefined
+  const messageLog = `${folder}/logs/${MESSAGE_LOG}`
+  const messages = anomaly !== undefined && existsSync(messageLog) ? messageLog : undefined
   const last = run?.cluster === 'vm' ? shownProof?.operations.at(-1) : undefined
   const inside = last && `${formatReplayCommand(folder)} --stop-at event:${last.index}`
   const paths = { repeat: run?.command, inside, run: folder, messages, report: reportPath }
@@ -265,7 +264,7 @@ const errorLines = (history: History): readonly string[] => {
 /** The share of operations that were answered, and the longest gap, before, during and after the faults. */
 const availabilityTexts = ({ checkers }: VerdictRecord): readonly string[] => {
   const stats = checkers.availability?.stats ?? {}
-  const hadFaults = stats['answered.during'] !== undefined
+  const hadFaults = ['during', 'after'].some((period) => stats[`answered.${period}`] !== undefined)
   const parts = Object.entries(periods).flatMap(([period, description]) => {
     const [ratio, gapMs] = [stats[`answered.${period}`], stats[`gapMs.${period}`]]
     if (typeof ratio !== 'number') return []
