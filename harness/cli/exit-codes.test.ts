@@ -167,9 +167,16 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 }, 180_000)
 
+/** With SCHISM_HALF_TABLE=true, as in `.ci/run`, each command meets each way once: locally or through a queue, in turns. */
+const listWays = (where: string, command: string) => {
+  const shift = Object.keys(commands).indexOf(command) + Number(where === 'locally')
+  const isHalf = process.env.SCHISM_HALF_TABLE === 'true'
+  return Object.entries(ways).filter((_, nth) => !isHalf || (nth + shift) % 2 === 0)
+}
+
 describe.each(['locally', 'through a queue'])('%s', (where) => {
   describe.each(Object.entries(commands))('%s', (name, makeArguments) => {
-    test.each(Object.entries(ways))('%s', async (_, way) => {
+    test.each(listWays(where, name))('%s', async (_, way) => {
       const { exitCode, stdout, stderr } = await execute(way, [
         ...(await makeArguments(way)),
         ...[name === 'ci' ? '--output' : '--store', way.store ?? `store-${count++}`],

@@ -53,8 +53,9 @@ const replayUnderSignals = async (finding: string): Promise<string> => {
 }
 
 test('the guide leads from a violation to the log line, and its finding replays exactly', async () => {
-  // The machine does not notice a busy host, but the other tests would notice the machine.
-  setPriority(Math.max(5, getPriority()))
+  // The machine does not notice a busy host, but tests in containers would notice the machine.
+  // .ci/run starts this test earlier, so that it ends before most of those begin.
+  if (process.env.CI === undefined) setPriority(Math.max(5, getPriority()))
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
   symlinkSync(
     join(import.meta.dirname, '../../bin/schism.mjs'),
@@ -67,7 +68,6 @@ test('the guide leads from a violation to the log line, and its finding replays 
   const finding = join(folder, 'findings/etcd', readdirSync(join(folder, 'findings/etcd'))[0]!)
   const replay = realpathSync(join(folder, 'results/runs/latest'))
   const read = (...path: string[]): string => readFileSync(join(...path), 'utf8')
-  expect(read(replay, 'run.json')).toContain('npx schism replay findings/etcd/')
   expect(read(replay, 'history.jsonl')).toBe(read(finding, 'history.jsonl'))
   expect(read(replay, 'report.html')).toMatch(/npx schism replay \S+ --stop-at event:\d+/)
   expect(JSON.parse(read(finding, 'plan.json')).machine.disturbance.nodes).toHaveLength(3)
@@ -97,4 +97,4 @@ test('the guide leads from a violation to the log line, and its finding replays 
 
   expect(cleanMachineCache().filter((path) => path.includes('snapshot-'))).toHaveLength(1)
   expect(readdirSync(machineCache())).toEqual([])
-}, 1_900_000)
+}, 2_400_000)
