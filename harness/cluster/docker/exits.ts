@@ -1,4 +1,5 @@
 /** Notices when the process of a node ends without a signal from schism, and finds the reason in its log. */
+import { setMaxListeners } from 'node:events'
 import { constants } from 'node:os'
 import type { Exit } from '../../../checkers/shared/fault-events.ts'
 import { defined } from '../../../results/defined.ts'
@@ -37,6 +38,8 @@ export class ExitWatcher {
   /** Watches the nodes that run now, and all that start later. */
   begin(nodes: readonly DockerNode[], observe: (exit: Exit) => void): NodeWatch {
     const stopped = new AbortController()
+    // The engine's client adds listeners for each node.
+    setMaxListeners(0, stopped.signal)
     this.watch = { observe, stopped: stopped.signal }
     for (const node of nodes) this.follow(this.addLife(node, this.findLastStart(node)))
     return {
