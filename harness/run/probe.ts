@@ -88,14 +88,22 @@ class Tally {
     this.error = event.error ?? this.error
     const isLate = event.time >= this.request.deadline && this.attempts >= ATTEMPTS
     this.hasSucceeded ||= this.isDone()
-    if (isLate || this.hasSucceeded) this.over.abort()
+    if (this.hasSucceeded || (isLate && this.hasTriedEnough())) this.over.abort()
     return event
   }
 
   private isDone(): boolean {
-    const leastCalls = this.attempts < ENOUGH_CALLS ? 0 : 1
+    return this.hasReachedGoal() && this.countSuspects() === 0
+  }
+
+  /** A single failure may be bad luck, so the probe goes beyond its deadline to try each suspect several times. */
+  private hasTriedEnough(): boolean {
+    return !this.hasReachedGoal() || this.countSuspects(ATTEMPTS) === this.countSuspects()
+  }
+
+  private countSuspects(leastCalls = this.attempts < ENOUGH_CALLS ? 0 : 1): number {
     const { nodes, kinds } = this.listSuspects(leastCalls)
-    return this.hasReachedGoal() && nodes.length + kinds.length === 0
+    return nodes.length + kinds.length
   }
 
   /** The suspects that the probe has tried at least so often. */
@@ -118,7 +126,7 @@ class Tally {
 
   result(): ProbeResult {
     // Operations that were pending when all suspects had come back prove nothing.
-    const { nodes, kinds } = this.listSuspects(this.hasSucceeded ? Infinity : ATTEMPTS)
+    const { nodes, kinds } = this.listSuspects(this.hasSucceeded ? Infinity : 1)
     const hasFailed = !this.hasReachedGoal() || nodes.length + kinds.length > 0
     return {
       nodes: Object.fromEntries(this.nodes),

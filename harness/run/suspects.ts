@@ -22,7 +22,8 @@ export class Suspects {
       this.invokedAt.set(process, time)
       return
     }
-    const isLate = time - this.invokedAt.get(process)! >= this.timeoutNs
+    // The recorded time of an invocation may be a little later than the start of its timeout.
+    const isLate = time - this.invokedAt.get(process)! >= 0.9 * this.timeoutNs
     this.invokedAt.delete(process)
     if (isAnswered(event)) {
       this.answeredKinds.add(f)
