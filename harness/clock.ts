@@ -79,3 +79,24 @@ export const kernelTimeNs = (): number => Number(process.hrtime.bigint())
 
 export const seconds = (s: number): number => s * 1e9
 export const milliseconds = (ms: number): number => ms * 1e6
+
+/**
+ * Waits for work, but not longer than `ms`. Work that is late goes on, unobserved.
+ * @throws the error of the work, or the one that `late` returns
+ */
+export const withDeadline = async <T>(
+  clock: Clock,
+  ms: number,
+  work: () => T | Promise<T>,
+  late: () => Error,
+): Promise<T> => {
+  let cancel = (): void => {}
+  const deadline = new Promise<never>((_, reject) => {
+    cancel = clock.after(milliseconds(ms), () => reject(late()))
+  })
+  try {
+    return await Promise.race([work(), deadline])
+  } finally {
+    cancel()
+  }
+}

@@ -15,13 +15,18 @@ export const acknowledge = (socket: Socket): void => {
   socket.on('data', () => socket.write('\n'))
 }
 
+/** The other end may send without ever ending its line; characters. */
+const LONGEST_LINE = 64 * 2 ** 20
+
 /** Reads messages from a connection, and closes it if something else arrives. */
 export const readMessages = (socket: Socket, receive: (message: Message) => void): void => {
   let unfinished = ''
   socket.setEncoding('utf8')
   socket.on('data', (chunk: string) => {
-    const lines = (unfinished + chunk).split('\n')
+    const lines = chunk.split('\n')
+    lines[0] = unfinished + lines[0]
     unfinished = lines.pop()!
+    if (unfinished.length > LONGEST_LINE) socket.destroy()
     for (const line of lines) {
       const message = line === '' ? undefined : parse(line)
       if (message !== undefined) receive(message)

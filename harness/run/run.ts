@@ -19,8 +19,9 @@ import {
 } from '../../results/store.ts'
 import type { Catalog } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
+import { realClock, withDeadline } from '../clock.ts'
 import type { Environment } from '../cluster/cluster.ts'
-import { failuresOf } from '../errors.ts'
+import { EnvironmentError, failuresOf } from '../errors.ts'
 import type { ReportMode } from '../judge/input.ts'
 import { judgeRun, type Reported } from '../judge/judge.ts'
 import type { CheckLimits } from '../judge/limits.ts'
@@ -62,6 +63,9 @@ export interface StoredResult extends Reported {
   readonly executed: ExecutedSchedule
 }
 
+/** The time for each step of the teardown, ms. After it, the next step begins. */
+const STEP_MS = 120_000
+
 /**
  * Executes a run in a new folder of the store. Never throws because of the cluster or the tested system.
  * @throws StoreError if the folder cannot be made
@@ -75,11 +79,13 @@ export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
   const reasons: Reason[] = []
   const handleProblem = (reason: Reason): void => {
     reasons.push(reason)
-    testRun.warn(reason.message)
+    // The problem may be that the history cannot be written.
+    failuresOf(() => testRun.warn(reason.message))
   }
-  const attempt = async (work: () => unknown): Promise<void> => {
+  const attempt = async (step: string, work: () => unknown): Promise<void> => {
+    const late = () => new EnvironmentError(`${step} did not end within ${STEP_MS / 1000} s`)
     try {
-      await work()
+      await withDeadline(realClock(), STEP_MS, work, late)
     } catch (error) {
       handleProblem(classifyError(error, 'infrastructure'))
     }
@@ -87,16 +93,18 @@ export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
   progress.start()
   await testRun.executeAndHeal(handleProblem)
   if (signal.aborted) reasons.unshift(INTERRUPTION)
-  await attempt(() => testRun.close())
+  await attempt('closing the history', () => testRun.close())
   const executed = testRun.executedSchedule()
-  await attempt(() => writeWhole(folder, EXECUTED, `${JSON.stringify(executed, null, 2)}\n`))
+  await attempt(`writing ${EXECUTED}`, () =>
+    writeWhole(folder, EXECUTED, `${JSON.stringify(executed, null, 2)}\n`),
+  )
   progress.printLine('checking the history')
   // Before the verdict, which quotes the nodes' logs.
-  await attempt(() => testRun.saveLogs(join(folder, files.logs)))
+  await attempt('saving the logs', () => testRun.saveLogs(join(folder, files.logs)))
   const known = reasons.splice(0)
   const [checked] = await Promise.allSettled([
     judgeRun({ path: folder, reasons: known, withActivity }, limits, reportMode),
-    attempt(() => testRun.removeCluster()),
+    attempt('removing the cluster', () => testRun.removeCluster()),
   ])
   progress.stop()
   if (checked.status === 'rejected') throw checked.reason

@@ -12,7 +12,7 @@ import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import type { Clock } from '../clock.ts'
-import { milliseconds } from '../clock.ts'
+import { milliseconds, withDeadline } from '../clock.ts'
 import type { Environment, NodeWatch, RunningCluster } from '../cluster/cluster.ts'
 import { EventStorm } from '../cluster/sim/scheduler.ts'
 import { BrokenClient, EnvironmentError, FaultWithoutEffect, messageOf } from '../errors.ts'
@@ -23,6 +23,7 @@ import type { Fault } from '../plugin/fault.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { System } from '../plugin/system.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
+import { succeeds } from '../promises.ts'
 import { random } from '../random.ts'
 import { type EventLog, Recorder } from '../recorder.ts'
 import { listNeeds } from '../schedule/generate.ts'
@@ -55,6 +56,9 @@ export interface RunContext {
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
 }
+
+/** The time for each step between the last operation and the last heal, ms. */
+const TIDY_UP_MS = 10_000
 
 export class TestRun {
   /** Includes facts about the cluster once it is up. */
@@ -152,13 +156,22 @@ export class TestRun {
     try {
       await this.runPhases(cluster)
     } finally {
-      // An error here would hide the one that ended the run.
-      await this.countExits().catch(() => {})
+      await this.tidyUp('looking for nodes that have ended', () => this.countExits())
       this.nodeWatch?.stop()
       watching.abort()
-      await watched
-      await Promise.all(this.interpreters.map((interpreter) => interpreter.close()))
+      await this.tidyUp('the last question for leaders and clocks', () => watched)
+      await this.tidyUp('closing the clients', () =>
+        Promise.all(this.interpreters.map((interpreter) => interpreter.close())),
+      )
     }
+  }
+
+  /** Neither a hang nor an error here may cost the verdict, or hide the error that ended the run. */
+  private async tidyUp(step: string, work: () => Promise<unknown>): Promise<void> {
+    const late = () => new Error(`${step} did not end within ${TIDY_UP_MS / 1000} s`)
+    await withDeadline(this.clock, TIDY_UP_MS, () => succeeds(work()), late).catch((error) =>
+      this.warn(messageOf(error)),
+    )
   }
 
   private async runPhases(cluster: RunningCluster): Promise<void> {

@@ -5,7 +5,7 @@
 import type { Evidence, Json } from '../../checkers/shared/fault-events.ts'
 import { defined } from '../../results/defined.ts'
 import type { ExecutedEpisode, PlannedEpisode, Schedule } from '../../results/schedule.ts'
-import { type Clock, milliseconds, sleep } from '../clock.ts'
+import { type Clock, milliseconds, sleep, withDeadline } from '../clock.ts'
 import { EnvironmentError, messageOf } from '../errors.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault, Injection } from '../plugin/fault.ts'
@@ -17,24 +17,18 @@ import { round } from './times.ts'
 export const DEADLINES_MS = { injection: 120_000, evidence: 60_000, heal: 60_000 } as const
 
 /** Runs a step of a fault. @throws EnvironmentError if it exceeds its deadline; the step is not stopped */
-export const withDeadline = async <T>(
+const withFaultDeadline = <T>(
   clock: Clock,
   what: keyof typeof DEADLINES_MS,
   work: () => Promise<T>,
   ms: number = DEADLINES_MS[what],
-): Promise<T> => {
-  let cancel = (): void => {}
-  const late = new Promise<never>((_, reject) => {
-    cancel = clock.after(milliseconds(ms), () =>
-      reject(new EnvironmentError(`its ${what} timed out after ${ms / 1000} s`)),
-    )
-  })
-  try {
-    return await Promise.race([work(), late])
-  } finally {
-    cancel()
-  }
-}
+): Promise<T> =>
+  withDeadline(
+    clock,
+    ms,
+    work,
+    () => new EnvironmentError(`its ${what} timed out after ${ms / 1000} s`),
+  )
 
 export interface PerformerOptions {
   readonly schedule: Schedule
@@ -110,7 +104,7 @@ export class Performer {
     try {
       const deadlineMs = fault.deadlineMs?.(cluster)
       const inject = () => fault.inject(cluster, plan)
-      const injected = await withDeadline(clock, 'injection', inject, deadlineMs)
+      const injected = await withFaultDeadline(clock, 'injection', inject, deadlineMs)
       injection = injected
       installed = clock.now()
       evidence = await this.pollEvidence(() => fault.observe(cluster, injected))
@@ -161,7 +155,7 @@ export class Performer {
     let undone: number | undefined
     let evidence: Evidence
     try {
-      await withDeadline(clock, 'heal', () => fault.heal(cluster), fault.deadlineMs?.(cluster))
+      await withFaultDeadline(clock, 'heal', () => fault.heal(cluster), fault.deadlineMs?.(cluster))
       undone = clock.now()
       evidence =
         injection === undefined
@@ -256,7 +250,7 @@ export class Performer {
     const { clock } = this.options
     let deadline = clock.now() + milliseconds(EVIDENCE_MS)
     for (;;) {
-      const evidence = await withDeadline(clock, 'evidence', ask)
+      const evidence = await withFaultDeadline(clock, 'evidence', ask)
       if (isPrevented()) deadline = clock.now() + milliseconds(EVIDENCE_MS)
       if (evidence.held || clock.now() > deadline) return evidence
       await sleep(clock, milliseconds(POLL_MS))
@@ -295,14 +289,17 @@ export const healAll = async (
 ): Promise<void> => {
   const results = await Promise.allSettled(
     [...faults].map(([name, fault]) =>
-      withDeadline(clock, 'heal', () => fault.heal(cluster), fault.deadlineMs?.(cluster)).catch(
-        (error: unknown) => {
-          throw new EnvironmentError(
-            `fault ${name} did not heal: ${messageOf(error)}`,
-            'fault-not-healed',
-          )
-        },
-      ),
+      withFaultDeadline(
+        clock,
+        'heal',
+        () => fault.heal(cluster),
+        fault.deadlineMs?.(cluster),
+      ).catch((error: unknown) => {
+        throw new EnvironmentError(
+          `fault ${name} did not heal: ${messageOf(error)}`,
+          'fault-not-healed',
+        )
+      }),
     ),
   )
   const failed = results.find((result) => result.status === 'rejected')

@@ -20,6 +20,8 @@ export class HttpConnection {
       // The caller's signal limits the time.
       headersTimeout: 0,
       bodyTimeout: 0,
+      // A server may answer without end.
+      maxResponseSize: 256 * 2 ** 20,
     })
   }
 
@@ -74,7 +76,7 @@ export const readHttpDate = async (
   signal: AbortSignal,
 ): Promise<WallTime | undefined> => {
   const answer = await fetch(`http://${host}:${port}${path}`, { signal })
-  await answer.arrayBuffer()
+  await answer.body?.cancel()
   const secondMs = Date.parse(answer.headers.get('date') ?? '')
   return Number.isNaN(secondMs) ? undefined : { ms: secondMs + 500, withinMs: 500 }
 }

@@ -1,6 +1,5 @@
 /** Runs commands inside containers: one whose input stays open (the agent's), or one to its end. */
 import { PassThrough } from 'node:stream'
-import { text } from 'node:stream/consumers'
 import { attempt, type Engine } from './engine.ts'
 
 export interface Channel {
@@ -50,7 +49,7 @@ export const runCommand = (
 ): Promise<CommandResult> =>
   attempt(`run ${argv[0]} in ${container}`, async () => {
     const { exec, stream, output, errors } = await execute(engine, container, argv, false)
-    const texts = Promise.all([text(output), text(errors)])
+    const texts = Promise.all([readBeginning(output), readBeginning(errors)])
     await new Promise<void>((resolve, reject) => {
       stream.on('end', resolve).on('close', resolve).on('error', reject)
     })
@@ -59,6 +58,15 @@ export const runCommand = (
     const { ExitCode } = await exec.inspect()
     return { exitCode: ExitCode ?? 255, output: (await texts)[0], errors: (await texts)[1] }
   })
+
+/** A node's program may print without end; characters. */
+const MOST_OUTPUT = 16 * 2 ** 20
+
+const readBeginning = async (stream: PassThrough): Promise<string> => {
+  let text = ''
+  for await (const chunk of stream.setEncoding('utf8')) if (text.length < MOST_OUTPUT) text += chunk
+  return text
+}
 
 const execute = async (
   engine: Engine,

@@ -12,6 +12,9 @@ import type { DockerNode } from './node.ts'
 /** Between two attempts to open the log of a node that is down. */
 const RETRY_MS = 50
 
+/** The rest of a longer line is dropped; characters. */
+const LONGEST_LINE = 65_536
+
 export const nodeLogs = (nodes: readonly DockerNode[]): Logs => ({
   follow: async (listen) => {
     const ended = new AbortController()
@@ -40,7 +43,7 @@ class Follower {
     let unread = ''
     output.on('data', (text: string) => {
       const lines = (unread + text).split('\n')
-      unread = lines.pop()!
+      unread = lines.pop()!.slice(0, LONGEST_LINE)
       for (const line of lines) this.hear(line)
     })
     this.engine.modem.demuxStream(stream, output, output)

@@ -1,6 +1,10 @@
 /** Reads what nodes have printed, over all their restarts, also after a kill. */
-import { mkdir, writeFile } from 'node:fs/promises'
+import { createWriteStream } from 'node:fs'
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { promisify } from 'node:util'
+import { settleAll } from '../../promises.ts'
 import { SEARCHED_LINES } from '../logged-error.ts'
 import { attempt, type Engine } from './engine.ts'
 import type { DockerNode } from './node.ts'
@@ -11,16 +15,44 @@ export const saveLogs = async (
   folder: string,
   since?: Date,
 ): Promise<void> => {
-  const options = since === undefined ? {} : { since: since.getTime() / 1000 }
   await mkdir(folder, { recursive: true })
-  await Promise.all(
-    nodes.map(async (node) => {
-      const all = [...node.earlier, node.container].map((container) =>
-        readLog(node.engine, { name: node.name, container }, options),
-      )
-      await writeFile(join(folder, `${node.name}.log`), Buffer.concat(await Promise.all(all)))
-    }),
+  await settleAll(
+    nodes.map((node) =>
+      attempt(`save the log of ${node.name}`, () =>
+        pipeline(streamLog(node, since), createWriteStream(join(folder, `${node.name}.log`))),
+      ),
+    ),
   )
+}
+
+async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGenerator<Buffer> {
+  const query = { stdout: true, stderr: true, timestamps: true, since: Number(since ?? 0) / 1000 }
+  for (const container of [...node.earlier, node.container]) {
+    // dockerode streams only a log that is followed.
+    const request = {
+      method: 'GET',
+      path: `/containers/${container}/logs?`,
+      options: query,
+      isStream: true,
+      statusCodes: { 200: true, 404: 'no such container', 500: 'server error' },
+    }
+    const framed = await promisify(node.engine.modem.dial.bind(node.engine.modem))(request)
+    let rest = Buffer.alloc(0)
+    for await (const chunk of framed as AsyncIterable<Buffer>) {
+      rest = Buffer.concat([rest, chunk])
+      const end = findLastFrameEnd(rest)
+      yield joinFrames(rest.subarray(0, end))
+      rest = rest.subarray(end)
+    }
+  }
+}
+
+const findLastFrameEnd = (framed: Buffer): number => {
+  for (let at = 0; ; ) {
+    const end = at + 8 <= framed.length ? at + 8 + framed.readUInt32BE(at + 4) : Infinity
+    if (end > framed.length) return at
+    at = end
+  }
 }
 
 /** The last lines that a node printed, without times. */

@@ -18,6 +18,9 @@ import { attempt, type Engine } from './engine.ts'
 import { type Labels, labelOf } from './labels.ts'
 import type { Addresses, Subnet } from './subnet.ts'
 
+/** The engine keeps the last 32 to 64 MB of a log, so that a node cannot fill the disk or our memory with it. */
+const keptLog = { 'max-size': '32m', 'max-file': '2' }
+
 /** All settings except those of the network, which the holder has. */
 const hostSettings = (settings: ContainerSettings): HostConfig => {
   const { limits = [], sharedMemoryBytes, memoryFolders = {} } = settings
@@ -233,7 +236,7 @@ const createContainer = (
           ...bindsOf(settings),
         ],
         // The engine's default may be a driver whose logs cannot be read.
-        LogConfig: { Type: 'json-file', Config: {} },
+        LogConfig: { Type: 'json-file', Config: keptLog },
       },
     })
     if (spec.files !== undefined) await putFiles(container, spec.files, spec.user)
