@@ -5,7 +5,12 @@ import { requireEngine } from '../cluster/docker/require-engine.ts'
 import { cleanMachineCache } from '../vm/cache.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
-const options = { all: { type: 'flag', summary: 'also remove those of running tests' } } as const
+const options = {
+  all: {
+    type: 'flag',
+    summary: 'also remove those of tests that run on this machine, outside containers',
+  },
+} as const
 
 export const cleanCommand = defineCommand({
   command: 'clean',

@@ -5,6 +5,8 @@
 import { createHash } from 'node:crypto'
 import {
   existsSync,
+  lstatSync,
+  lutimesSync,
   mkdirSync,
   readdirSync,
   readlinkSync,
@@ -20,7 +22,7 @@ import { setTimeout } from 'node:timers/promises'
 import bytes from 'bytes'
 import { foldersOf } from '../../results/finding.ts'
 import { wallTime } from '../clock.ts'
-import { isAlive, ownController } from '../cluster/docker/labels.ts'
+import { findLiveness, ownController } from '../cluster/docker/controller.ts'
 import { cacheFolder } from '../cluster/docker/saved-images.ts'
 import { EnvironmentError, failuresOf, messageOf, UsageError } from '../errors.ts'
 
@@ -80,7 +82,7 @@ const readOwner = (folder: string): string => {
 
 /** Each process fills its own folder. So two processes that take over the same stale lock cannot remove each other's work. */
 const unfinishedFolder = (folder: string, owner: string): string =>
-  `${folder}.${owner.replace(':', '-')}`
+  `${folder}.${owner.replaceAll(':', '-')}`
 
 const tryLock = (folder: string): boolean => {
   try {
@@ -110,7 +112,17 @@ const removeAbandoned = (): void => {
 
 const removeIfAbandoned = (folder: string): void => {
   const owner = readOwner(folder)
-  if (!isAlive(owner)) removeUnfinished(folder, owner)
+  if (!isLocked(folder)) removeUnfinished(folder, owner)
+}
+
+/** A process in another container or on another machine shows that it lives by touching its lock; ms. */
+const TOUCHED_WITHIN_MS = 60_000
+
+const isLocked = (folder: string): boolean => {
+  const liveness = findLiveness(readOwner(folder))
+  if (liveness !== 'unknown') return liveness === 'alive'
+  const touchedMs = lstatSync(`${folder}.lock`, { throwIfNoEntry: false })?.mtimeMs ?? 0
+  return wallTime().getTime() - touchedMs < TOUCHED_WITHIN_MS
 }
 
 const makeEntry = async (folder: string, make: MakeEntry, signal: AbortSignal) => {
@@ -120,7 +132,10 @@ const makeEntry = async (folder: string, make: MakeEntry, signal: AbortSignal) =
     for (const problem of failuresOf(() => requireSpace(FULL_BYTES)))
       full.abort(new EnvironmentError(problem))
   }
-  const watch = setInterval(checkSpace, 500)
+  const watch = setInterval(() => {
+    checkSpace()
+    failuresOf(() => lutimesSync(`${folder}.lock`, wallTime(), wallTime()))
+  }, 500)
   try {
     if (existsSync(folder)) return
     removeAbandoned()
@@ -169,7 +184,7 @@ const removeLeastUsed = (): void => {
 export const cleanMachineCache = (): readonly string[] => {
   const root = machineCache()
   const unused = (existsSync(root) ? readdirSync(root) : [])
-    .filter((name) => !isAlive(readOwner(join(root, name.split('.')[0]!))))
+    .filter((name) => !isLocked(join(root, name.split('.')[0]!)))
     .map((name) => join(root, name))
   for (const path of unused) rmSync(path, { recursive: true, force: true })
   return unused

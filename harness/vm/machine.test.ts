@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import fs, {
+  lutimesSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -17,6 +18,7 @@ import { setTimeout } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import type { ClusterRequest } from '../cluster/cluster.ts'
+import { ownController } from '../cluster/docker/controller.ts'
 import { readOwnOptions } from '../options.ts'
 import { planRun } from '../run/plan.ts'
 import { ensureEntry, machineCache } from './cache.ts'
@@ -146,9 +148,13 @@ describe('the cache', () => {
   })
 
   test('keeps nothing of a failed entry, nor of one that a dead process began', async () => {
-    for (const name of ['a', 'other']) {
-      mkdirSync(join(machineCache(), `${name}.999999999-1`), { recursive: true })
-      symlinkSync('999999999:1', join(machineCache(), `${name}.lock`))
+    // One was in our PID namespace. The other one has not touched its lock for a long time.
+    const scopes = { a: ownController().split(':')[2], other: '0123456789ab' }
+    for (const [name, scope] of Object.entries(scopes)) {
+      const lock = join(machineCache(), `${name}.lock`)
+      mkdirSync(join(machineCache(), `${name}.999999999-1-${scope}`), { recursive: true })
+      symlinkSync(`999999999:1:${scope}`, lock)
+      if (name === 'other') lutimesSync(lock, 0, 0)
     }
     const fail = (into: string) => fill(into).then(() => Promise.reject(new Error('no')))
     await expect(ensureEntry('a', waiting, fail)).rejects.toThrow('no')

@@ -8,6 +8,7 @@ import type { System } from '../../plugin/system.ts'
 import { succeeds } from '../../promises.ts'
 import type { Agent } from './agent.ts'
 import { tryClock } from './clocks/trial.ts'
+import { makeJail, mountPointOf } from './disks/jail.ts'
 import { mountNew, mountOptions } from './disks/storage.ts'
 import { programCommand } from './programs.ts'
 
@@ -80,14 +81,15 @@ const trafficTrials = {
 
 /** Tries whether a file system forgets what was not synced. Returns true, or what is missing. */
 export const tryVolume = async (agent: Agent): Promise<true | string> => {
-  const folder = '/tmp/schism-trial'
-  const clean = `umount ${folder}; rm -rf ${folder} ${folder}.img`
+  const jail = '/tmp/schism-trial'
+  const clean = `umount ${mountPointOf(jail)}; rm -f ${jail}.img`
   try {
-    const device = await mountNew(agent, folder, '16M')
+    await makeJail(agent, jail)
+    const device = await mountNew(agent, jail, '16M')
     const said = await agent.runProgram('simulate a power failure', 'disks/power.pl', [
       'lose',
       mountOptions,
-      folder,
+      jail,
       device,
     ])
     if (said.startsWith('1 1 ')) return true
@@ -96,6 +98,17 @@ export const tryVolume = async (agent: Agent): Promise<true | string> => {
     return `no ext4 on a loop device (modprobe loop; a rootless engine cannot): ${messageOf(error)}`
   } finally {
     await agent.run(['sh', '-c', clean]).catch(() => {})
+  }
+}
+
+const tryJail = async (agent: Agent): Promise<true | string> => {
+  const jail = '/tmp/schism-jail'
+  try {
+    await makeJail(agent, jail)
+    await agent.run([`${jail}/enter`, 'true'])
+    return true
+  } catch (error) {
+    return `work on the files of a node cannot be confined: ${messageOf(error)}`
   }
 }
 
@@ -128,7 +141,7 @@ const trials: Partial<Readonly<Record<Ability, Trial>>> = {
     'no control group limits memory (boot with cgroup_enable=memory)',
   ),
   clock: ({ agent }) => tryClock(agent),
-  files: always,
+  files: ({ agent }) => tryJail(agent),
   volume: ({ agent }) => tryVolume(agent),
   'disk-rate': shell(
     'test -e /host/cgroup/blkio/blkio.throttle.write_bps_device || grep -qw io /host/cgroup/cgroup.controllers',

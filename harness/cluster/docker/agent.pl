@@ -6,6 +6,8 @@
 #   ID enter PID SETNS STDIN ARGUMENT...  the same in the network namespace of a process. SETNS is the number of that
 #                                         system call; nsenter would be one more program to start.
 #   ID state PID                          state letter, start time, processor time in ns, whether it is frozen
+#   ID processes PID                      the processes in its pid namespace, as lines "PID COMMAND", the command in
+#                                         hexadecimal digits: a process could put a line break into it
 #   ID groups PID CONTROLLER/FILE...      files of its control groups, as lines "CONTROLLER FILE LINE"
 #   ID vdso | scan | poke | patch ...     see clocks/vdso.pl, which is sent in front of this file
 # The answers come in any order: ID EXIT-CODE STDOUT STDERR, the last two in hexadecimal digits.
@@ -109,6 +111,19 @@ sub state {
   answer($id, 0, "$state $start $used $frozen", '');
 }
 
+sub processes {
+  my ($id, $pid) = @_;
+  my ($space, $found) = (readlink("/proc/$pid/ns/pid"), '');
+  # The id may by now belong to a process of the host.
+  return answer($id, 0, '', '') if !defined $space || $space eq readlink('/proc/self/ns/pid');
+  for my $other (sort { $a <=> $b } map { m{(\d+)$} } glob '/proc/[0-9]*') {
+    next unless (readlink("/proc/$other/ns/pid") || '') eq $space;
+    my $command = slurp("/proc/$other/cmdline") || slurp("/proc/$other/comm");
+    $found .= "$other " . to_hex(substr $command, 0, 4096) . "\n";
+  }
+  answer($id, 0, $found, '');
+}
+
 sub group_files {
   my ($id, $pid, @wanted) = @_;
   my $group = groups($pid);
@@ -126,6 +141,7 @@ sub handle {
   if ($command eq 'run') { run($id, 0, 0, map { from_hex($_) } @rest) }
   elsif ($command eq 'enter') { run($id, splice(@rest, 0, 2), map { from_hex($_) } @rest) }
   elsif ($command eq 'state') { state($id, @rest) }
+  elsif ($command eq 'processes') { processes($id, @rest) }
   elsif ($command eq 'groups') { group_files($id, @rest) }
   elsif ($command eq 'vdso') { vdso($id) }
   elsif ($command eq 'scan') { scan($id, @rest) }

@@ -1,26 +1,31 @@
 /**
  * The agent: one container for each run, which applies faults from outside the tested containers. So their images stay
- * unmodified, and nothing is privileged. It shares the host's process ids, enters the network namespaces of nodes and
- * reads control groups. Requests go over one connection that stays open, because opening one takes as long as a fault.
+ * unmodified and get no rights. The agent itself is as powerful as root on the host (SECURITY.md): it shares the host's
+ * process ids, enters the network namespaces of nodes and reads control groups. It opens files of a node only in a jail
+ * (disks/jail.ts), and never runs a program of a node. Requests go over one connection that stays open, because opening one takes as long as a fault.
  * When it breaks, it is reopened once and unanswered requests are repeated, so every request must be safe to repeat.
  */
 import type Docker from 'dockerode'
 import { EnvironmentError } from '../../errors.ts'
 import { type Channel, openChannel } from './channel.ts'
 import { attempt, type Engine } from './engine.ts'
-import type { Labels } from './labels.ts'
+import { type Labels, labelOf } from './labels.ts'
 import { type Memory, memoryOf } from './memory.ts'
 import { programCommand, readProgram } from './programs.ts'
 
 export interface Agent {
   /** Runs a command in the agent's container and returns its output. @throws EnvironmentError when it fails */
   run(argv: readonly string[], stdin?: string): Promise<string>
+  /** The same, for a task that users should see instead of the command. @throws EnvironmentError "cannot <task>: <its output>" */
+  runTask(task: string, argv: readonly string[]): Promise<string>
   /** Runs one of our programs (programs.ts). @throws EnvironmentError "cannot <task>: <its output>" */
   runProgram(task: string, file: string, args: readonly (string | number)[]): Promise<string>
   /** Runs a command in the network namespace of a process (a host pid). */
   runIn(pid: number, argv: readonly string[], stdin?: string): Promise<string>
   /** What the kernel reports about a process and its container; undefined when there is no such process. */
   observe(pid: number): Promise<ProcessReading | undefined>
+  /** All processes in the pid namespace of this one. A process chooses its own `command`. */
+  listProcesses(pid: number): Promise<readonly { readonly pid: number; readonly command: string }[]>
   /** Files of a process' control groups, named `CONTROLLER/FILE`, as lines `CONTROLLER FILE LINE`. */
   readGroups(pid: number, files: readonly string[]): Promise<string>
   readonly memory: Memory
@@ -49,8 +54,19 @@ export type AgentStorage = Pick<Docker.HostConfig, 'DeviceCgroupRules' | 'Mounts
 
 /**
  * SYS_ADMIN enters network namespaces, SYS_PTRACE opens another user's /proc/PID/ns, NET_ADMIN sets rules, KILL stops
- * another user's processes, SETUID and SETGID become that user, who may lower the limits of its processes.
+ * another user's processes, SETUID and SETGID become that user, who may lower the limits of its processes. SYS_CHROOT
+ * confines work on a node's files.
  */
+const capabilities = [
+  'NET_ADMIN',
+  'SYS_ADMIN',
+  'SYS_PTRACE',
+  'KILL',
+  'SETUID',
+  'SETGID',
+  'SYS_CHROOT',
+]
+
 const hostConfig = ({ CapAdd, ...storage }: AgentStorage): Docker.HostConfig => ({
   ...storage,
   PidMode: 'host',
@@ -58,7 +74,7 @@ const hostConfig = ({ CapAdd, ...storage }: AgentStorage): Docker.HostConfig => 
   // In a namespace of its own the agent would not see the nodes' control groups. dockerode's types lack this field.
   ...({ CgroupnsMode: 'host' } as object),
   CapDrop: ['ALL'],
-  CapAdd: ['NET_ADMIN', 'SYS_ADMIN', 'SYS_PTRACE', 'KILL', 'SETUID', 'SETGID', ...CapAdd],
+  CapAdd: [...capabilities, ...CapAdd],
   // The default profiles of distributions forbid what these capabilities are for.
   SecurityOpt: ['apparmor=unconfined', 'label=disable'],
   Binds: ['/sys/fs/cgroup:/host/cgroup:ro'],
@@ -80,7 +96,7 @@ export const startAgent = async (
       name,
       Image: image,
       Cmd: ['sleep', 'infinity'],
-      Labels: { ...labels },
+      Labels: { ...labels, [labelOf.agent]: 'true' },
       HostConfig: { ...hostConfig(storage), Init: true, LogConfig: { Type: 'none', Config: {} } },
     })
     await container.start()
@@ -130,7 +146,11 @@ class AgentChannel implements Agent {
   }
 
   runProgram(task: string, file: string, args: readonly (string | number)[]): Promise<string> {
-    return this.#run('run', programCommand(file, args), '', task)
+    return this.runTask(task, programCommand(file, args))
+  }
+
+  runTask(task: string, argv: readonly string[]): Promise<string> {
+    return this.#run('run', argv, '', task)
   }
 
   runIn(pid: number, argv: readonly string[], stdin = ''): Promise<string> {
@@ -155,6 +175,14 @@ class AgentChannel implements Agent {
     if (answer.code !== 0) return undefined
     const [state = '', startTime = '', cpu = '', frozen] = answer.out.split(' ')
     return { state, startTime, cpuNs: Number(cpu), isFrozen: frozen === '1' }
+  }
+
+  async listProcesses(pid: number) {
+    const { out } = await this.#request(`processes ${pid}`)
+    return [...out.matchAll(/^(\d+) (\S+)$/gm)].map(([, number, command = '']) => ({
+      pid: Number(number),
+      command: fromHex(command).replaceAll('\0', ' ').trim(),
+    }))
   }
 
   async readGroups(pid: number, files: readonly string[]): Promise<string> {
@@ -227,6 +255,8 @@ class AgentChannel implements Agent {
   #reopen(): void {
     this.#channel = undefined
     if (this.#isClosed) return
+    // The open connection shows other processes that the run is alive (leftovers.ts).
+    if (this.#pending.size === 0) this.run(['true']).catch(() => {})
     for (const [id, request] of this.#pending) {
       if (request.attempts < 2) this.#send(id)
       else request.reject(this.#broken(this.#complaint || 'the connection ended twice'))

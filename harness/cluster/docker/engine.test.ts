@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { EnvironmentError } from '../../errors.ts'
+import { findLiveness, ownController } from './controller.ts'
 import { attempt, engineAddress, reasonOf } from './engine.ts'
-import { isAlive, ownController } from './labels.ts'
 import { joinFrames } from './logs.ts'
 
 const coded = (code: string) => Object.assign(new Error(`connect ${code}`), { code })
@@ -38,11 +38,16 @@ describe('attempt', () => {
 })
 
 describe('a controller label', () => {
-  it('is alive as long as its very process is', () => {
-    expect(isAlive(ownController())).toBe(true)
-    expect(isAlive(`${process.pid}:1`)).toBe(false)
-    expect(isAlive('4194304:1')).toBe(false)
-    expect(isAlive('')).toBe(false)
+  const scope = ownController().split(':')[2]
+
+  it.each([
+    ['this process', ownController(), 'alive'],
+    ['an earlier process with the same id', `${process.pid}:1:${scope}`, 'dead'],
+    ['a process that has ended', `4194304:1:${scope}`, 'dead'],
+    ['a process in another PID namespace', '4194304:1:0123456789ab', 'unknown'],
+    ['nothing', '', 'unknown'],
+  ])('that names %s', (_, controller, liveness) => {
+    expect(findLiveness(controller)).toBe(liveness)
   })
 })
 

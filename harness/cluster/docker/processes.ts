@@ -17,7 +17,7 @@ import type { DockerNode } from './node.ts'
 
 /**
  * Runs `find` on everything in the data folder of a node that does not run, except a file system's lost+found. A helper
- * container mounts the node's volumes, so the agent needs no access to the engine's folders.
+ * container mounts the node's volume, so the agent needs no access to the engine's folders.
  */
 const findInData = async (engine: Engine, node: DockerNode, action: string): Promise<string> => {
   const { name, dataFolder, helperImage, labels } = node
@@ -27,9 +27,16 @@ const findInData = async (engine: Engine, node: DockerNode, action: string): Pro
   const container = await attempt(task, () =>
     engine.createContainer({
       Image: helperImage,
-      Cmd: ['find', dataFolder, '-mindepth', '1', '-not', '-path', '*/lost+found', action],
+      Cmd: ['find', '/data', '-mindepth', '1', '-not', '-path', '*/lost+found', action],
       Labels: { ...labels },
-      HostConfig: { NetworkMode: 'none', VolumesFrom: [node.container] },
+      HostConfig: {
+        NetworkMode: 'none',
+        // Not at the node's own path, where its files could take the place of the helper's programs.
+        Binds: [`${node.container}:/data:nocopy`],
+        ReadonlyRootfs: true,
+        CapDrop: ['ALL'],
+        CapAdd: ['DAC_OVERRIDE', 'FOWNER'],
+      },
     }),
   )
   try {
@@ -161,11 +168,7 @@ export const processesBeside = async (
   pid: number,
 ): Promise<readonly Pick<NodeProcess, 'pid' | 'command'>[]> => {
   if (pid <= 0) return []
-  const found = await agent.run(['sh', '-c', `pgrep --ns ${pid} --nslist pid -a -f . || true`])
-  return [...found.matchAll(/^(\d+) (.*)$/gm)].map(([, number, command = '']) => ({
-    pid: Number(number),
-    command,
-  }))
+  return agent.listProcesses(pid)
 }
 
 const listProcesses = async (agent: Agent, first: number): Promise<readonly NodeProcess[]> => {

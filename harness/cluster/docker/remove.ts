@@ -3,35 +3,58 @@
  * Things that are already gone, or being removed by another process, count as removed.
  */
 import { existsSync } from 'node:fs'
-import { hostname } from 'node:os'
 import { milliseconds, realClock, sleep } from '../../clock.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import { debianReleases } from '../../plugin/container.ts'
 import type { CleanReport } from '../cluster.ts'
 import { imageId } from './base-image.ts'
 import { runCommand } from './channel.ts'
+import { findLiveness, ownController } from './controller.ts'
+import { jailOf, mountPointOf } from './disks/jail.ts'
 import { thawArgv } from './disks/storage.ts'
 import { baseImageOf } from './dockerfile.ts'
 import { attempt, type Engine, engineAddress } from './engine.ts'
-import { isAlive, type Labels, labelOf, ownController } from './labels.ts'
+import { type Labels, labelOf } from './labels.ts'
+import { findAbandonedRuns, keyOfRun, type Owned } from './leftovers.ts'
 import { openOtherEngines } from './swarm.ts'
 import { cleanTempFolders } from './temp-folder.ts'
 
-/** Removes what dead controllers left; with `all` also what other live ones use, but never our own. */
+export interface CleanOptions {
+  /** Also remove the live runs of other processes in our PID namespace. */
+  readonly all: boolean
+  /** See `START_MS`. */
+  readonly startMs?: number
+}
+
+/** Removes what dead controllers left; never what this process uses. */
 export const clean = async (
   engine: Engine,
-  { all }: { readonly all: boolean },
+  { all, startMs }: CleanOptions,
 ): Promise<Omit<CleanReport, 'images'>> => {
+  const engines = [engine, ...openOtherEngines().map((other) => other.engine)]
+  // An engine that does not answer is reported below.
+  const found = await Promise.all(
+    engines.map((one) => findAbandonedOn(one, startMs).catch(() => [])),
+  )
+  const dead = new Set(found.flat())
   const isLeft = (labels: Labels): boolean => {
     const controller = labels[labelOf.controller] ?? ''
-    if (labels[labelOf.host] !== hostname() || controller === ownController()) return false
-    return all || !isAlive(controller)
+    if (controller === ownController()) return false
+    const liveness = findLiveness(controller)
+    return liveness === 'unknown' ? dead.has(keyOfRun(labels)) : all || liveness === 'dead'
   }
   const [folders, removed] = await Promise.all([
     cleanTempFolders(all),
     removeOnAllHosts(engine, isLeft),
   ])
   return { ...removed, folders }
+}
+
+const findAbandonedOn = async (engine: Engine, startMs?: number): Promise<readonly string[]> => {
+  const lists = await Promise.all(
+    [listContainers, listNetworks, listVolumes].map((list) => list(engine)),
+  )
+  return [...(await findAbandonedRuns(engine, lists.flat(), startMs))]
 }
 
 /** The other hosts come first: only this one can remove an overlay network, and only when no container is in it. */
@@ -85,9 +108,8 @@ export interface Removed {
   readonly volumes: readonly string[]
 }
 
-interface LabelledThing {
+interface LabelledThing extends Owned {
   readonly name: string
-  readonly labels: Labels
   /** Runs before any of the things is removed. */
   prepare?(): Promise<unknown>
   remove(): Promise<unknown>
@@ -163,7 +185,7 @@ const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]>
   const found = await attempt('list containers', () =>
     engine.listContainers({ all: true, filters }),
   )
-  return found.map(({ Id, Names, Labels, State }) => {
+  return found.map(({ Id, Names, Labels, State, Created }) => {
     const name = (Names[0] ?? Id).replace(/^\//, '')
     const container = engine.getContainer(Id)
     const remove = async (): Promise<void> => {
@@ -173,8 +195,9 @@ const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]>
       const what = `remove container ${name}`
       await attempt(what, () => container.remove({ force: true, v: true }), goneAlready)
     }
+    const thing = { id: Id, name, labels: Labels, createdMs: Created * 1000, remove }
     const image = Labels[labelOf.disks]
-    if (image === undefined) return { name, labels: Labels, remove }
+    if (image === undefined) return thing
     // A process that writes to a frozen file system cannot die either.
     const isAgent = (other: { Labels: Labels; State: string }): boolean =>
       other.State === 'running' &&
@@ -186,7 +209,7 @@ const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]>
       else if (State === 'running' && !found.some(isAgent))
         await thawFromHelper(engine, Id, image, Labels).catch(() => {})
     }
-    return { name, labels: Labels, remove, prepare }
+    return { ...thing, prepare }
   })
 }
 
@@ -198,16 +221,17 @@ const thawFromHelper = async (
   labels: Labels,
 ): Promise<void> => {
   const { Mounts } = await engine.getContainer(id).inspect()
-  const folders = Mounts.filter(({ Type }) => Type === 'volume').map(
-    ({ Destination }) => Destination,
+  // Not at the node's own paths, where its files could take the place of the helper's programs.
+  const binds = Mounts.filter(({ Type }) => Type === 'volume').map(
+    ({ Name }, nth) => `${Name}:${mountPointOf(jailOf(String(nth)))}:nocopy`,
   )
   const helper = await engine.createContainer({
     Image: image,
-    Cmd: ['sh', '-c', 'for folder; do fsfreeze -u "$folder"; done', 'sh', ...folders],
+    Cmd: [...thawArgv],
     Labels: { ...labels },
     HostConfig: {
       NetworkMode: 'none',
-      VolumesFrom: [id],
+      Binds: binds,
       CapDrop: ['ALL'],
       CapAdd: ['SYS_ADMIN'],
       SecurityOpt: ['apparmor=unconfined', 'label=disable'],
@@ -220,8 +244,11 @@ const thawFromHelper = async (
 
 const listNetworks = async (engine: Engine): Promise<readonly LabelledThing[]> => {
   const found = await attempt('list networks', () => engine.listNetworks({ filters }))
-  return found.map(({ Id, Name, Labels }) => ({
+  return found.map(({ Id, Name, Labels, Created }) => ({
+    id: Id,
     name: Name,
+    createdMs: Date.parse(Created),
+    isNetwork: true,
     labels: Labels ?? {},
     remove: () => attempt(`remove network ${Name}`, () => engine.getNetwork(Id).remove(), [404]),
   }))
@@ -229,8 +256,11 @@ const listNetworks = async (engine: Engine): Promise<readonly LabelledThing[]> =
 
 const listVolumes = async (engine: Engine): Promise<readonly LabelledThing[]> => {
   const found = await attempt('list volumes', () => engine.listVolumes({ filters }))
-  return (found.Volumes ?? []).map(({ Name, Labels }) => ({
+  return (found.Volumes ?? []).map(({ Name, Labels, ...rest }) => ({
+    id: Name,
     name: Name,
+    // dockerode's types lack this field.
+    createdMs: Date.parse((rest as { CreatedAt?: string }).CreatedAt ?? ''),
     labels: Labels ?? {},
     remove: () => attempt(`remove volume ${Name}`, () => engine.getVolume(Name).remove(), [404]),
   }))

@@ -86,7 +86,7 @@ export const nodeResources = (
         const { Memory = 0 } = HostConfig
         if (Memory === 0 || Memory >= UNLIMITED_BYTES) return
         await update(node, { Memory: UNLIMITED_BYTES, MemorySwap: UNLIMITED_BYTES })
-        if (State.Pid > 0) await agent.run(['rm', '-f', `/proc/${State.Pid}/root${BALLAST}`])
+        if (State.Pid > 0) await removeBallast(agent, State.Pid)
       }),
 
     ...openFiles(engine, agent, nodes),
@@ -139,6 +139,10 @@ const memoryUse = (read: Readings): MemoryUse => {
     ...(limit < UNLIMITED_BYTES ? { limit } : {}),
   }
 }
+
+/** From the node's own root, where no link leads to the host. A frozen node could not run a command of its own. */
+const removeBallast = (agent: Agent, pid: number): Promise<string> =>
+  agent.run(['perl', '-e', 'chroot shift and unlink shift', `/proc/${pid}/root`, BALLAST])
 
 /** Fills the node's memory file system. The command may end with the node (137), or when that file system is full. */
 const exhaust = async (engine: Engine, node: DockerNode): Promise<void> => {

@@ -9,8 +9,9 @@ import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
 import type { Agent } from './agent.ts'
 import { imageId } from './base-image.ts'
 import type { PreparedImage } from './build.ts'
+import { ownController } from './controller.ts'
 import { attempt, type Engine } from './engine.ts'
-import { type Labels, ownController } from './labels.ts'
+import type { Labels } from './labels.ts'
 import type { Addresses, Subnet } from './subnet.ts'
 
 export interface OtherEngine {
@@ -109,7 +110,9 @@ export const startGateway = async (
   { name, image, labels, subnet, addresses: { ipv4 } }: GatewayRequest,
 ): Promise<void> => {
   // In a container, this process' id would name another process of the host.
-  if (`${process.pid}:${(await agent.observe(process.pid))?.startTime}` !== ownController())
+  if (
+    !ownController().startsWith(`${process.pid}:${(await agent.observe(process.pid))?.startTime}:`)
+  )
     throw new EnvironmentError(
       'SCHISM_ENGINES: schism must run on the host of its engine, and not in a container',
     )

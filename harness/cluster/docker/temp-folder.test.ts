@@ -2,7 +2,8 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { cleanTempFolders, withTempFolder } from './temp-folder.ts'
+import { ownController } from './controller.ts'
+import { cleanTempFolders, removeFolder, withTempFolder } from './temp-folder.ts'
 
 describe('a temporary folder', () => {
   it('is removed after its use, also after an error', async () => {
@@ -18,12 +19,20 @@ describe('a temporary folder', () => {
 
   it('is cleaned when its process is dead, and kept while it lives', async () => {
     await withTempFolder(async (own) => {
-      const left = join(tmpdir(), `schism-4194304-1-test${process.pid}`)
+      const left = join(
+        tmpdir(),
+        `schism-4194304-1-${ownController().split(':')[2]}-${process.pid}`,
+      )
+      const foreign = join(tmpdir(), `schism-4194304-1-0123456789ab-${process.pid}`)
+      await mkdir(foreign)
       await mkdir(join(left, 'a/b'), { recursive: true })
       expect(await cleanTempFolders(false)).toContain(left)
       const names = await readdir(tmpdir())
       expect(names).not.toContain(left.split('/').at(-1))
       expect(names).toContain(own.split('/').at(-1))
+      // Its process is in another PID namespace, and may be alive.
+      expect(names).toContain(foreign.split('/').at(-1))
+      await removeFolder(foreign)
     })
   })
 })

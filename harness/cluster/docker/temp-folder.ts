@@ -1,15 +1,16 @@
 /** Temporary folders that name their owner, so that `schism clean` can remove those of killed processes only. */
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { isAlive, ownController } from './labels.ts'
+import { wallTime } from '../../clock.ts'
+import { findLiveness, ownController } from './controller.ts'
 
 const prefix = 'schism-'
 
 /** Makes a folder that the caller removes with `removeFolder`. */
 export const makeTempFolder = (): Promise<string> =>
-  mkdtemp(join(tmpdir(), `${prefix}${ownController().replace(':', '-')}-`))
+  mkdtemp(join(tmpdir(), `${prefix}${ownController().replaceAll(':', '-')}-`))
 
 /** Gives a new folder to `use` and removes it afterwards, whatever happened. */
 export const withTempFolder = async <T>(use: (folder: string) => Promise<T>): Promise<T> => {
@@ -25,14 +26,25 @@ export const withTempFolder = async <T>(use: (folder: string) => Promise<T>): Pr
 export const cleanTempFolders = async (all: boolean): Promise<readonly string[]> => {
   const removed: string[] = []
   for (const name of await readdir(tmpdir())) {
-    const owner = /^schism-(\d+)-(\d+)-/.exec(name)
-    if (owner === null) continue
-    const controller = `${owner[1]}:${owner[2]}`
-    if (controller === ownController() || (!all && isAlive(controller))) continue
-    await removeFolder(join(tmpdir(), name))
-    removed.push(join(tmpdir(), name))
+    const controller = /^schism-(\d+)-(\d+)-(\w+)-/.exec(name)?.slice(1).join(':')
+    const folder = join(tmpdir(), name)
+    if (controller === undefined || !(await isLeft(folder, controller, all))) continue
+    await removeFolder(folder)
+    removed.push(folder)
   }
   return removed
+}
+
+/** The age at which the folder of a process in another container, or of an earlier boot, counts as left; ms. */
+const WEEK_MS = 7 * 86_400_000
+
+const isLeft = async (folder: string, controller: string, all: boolean): Promise<boolean> => {
+  const found = await lstat(folder).catch(() => undefined)
+  // Anybody can make a folder of this name, or a link to a place whose mounts we must not touch.
+  if (!found?.isDirectory() || found.uid !== (process.getuid?.() ?? found.uid)) return false
+  const liveness = findLiveness(controller)
+  if (liveness === 'unknown') return wallTime().getTime() - found.mtimeMs > WEEK_MS
+  return liveness === 'dead' || (all && controller !== ownController())
 }
 
 /** Unmounts what is mounted inside first: a killed debootstrap leaves /proc there. */

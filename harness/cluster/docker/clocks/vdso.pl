@@ -76,6 +76,8 @@ sub scan {
       redo if $still != $base;
       next if $bytes eq $known;
       chomp(my $name = slurp("/proc/$pid/comm"));
+      # A process chooses its own name, and could forge a line with it.
+      $name =~ tr/\n/?/;
       $found .= "$container $pid $base " . ($bytes || '-') . " $name\n";
     }
   }

@@ -10,7 +10,8 @@ import type { Agent } from '../agent.ts'
 import { pidOf } from '../containers.ts'
 import type { DockerNode } from '../node.ts'
 import { dataFiles } from './files.ts'
-import { mountOptions, rootOf, thawArgv } from './storage.ts'
+import { jailOf, mountPointOf, runJailedProgram } from './jail.ts'
+import { mountOptions, thawArgv } from './storage.ts'
 
 /** A write that takes longer is stuck: usual ones take some ms. */
 const patienceS = 0.3
@@ -21,7 +22,7 @@ export const nodeDisks = (agent: Agent, nodes: readonly DockerNode[]): Disks => 
     nodes.map(({ name }) => name),
   ),
   probe: (node) =>
-    agent.runProgram(`write to the disk of ${node}`, 'disks/probe.pl', [rootOf(node), patienceS]),
+    runJailedProgram(agent, node, `write to the disk of ${node}`, 'disks/probe.pl', [patienceS]),
   ...ownFileSystems(agent, nodes),
   ...rates(agent, nodes),
 })
@@ -39,7 +40,7 @@ const ownFileSystems = (agent: Agent, nodes: readonly DockerNode[]): Failures =>
     throw new EnvironmentError(`the data folder of ${name} shares its file system with others`)
   }
   const power = (what: string, verb: string, names: readonly string[]): Promise<string> => {
-    const pairs = names.flatMap((name) => [rootOf(name), deviceOf(name)])
+    const pairs = names.flatMap((name) => [jailOf(name), deviceOf(name)])
     const task = `${what} ${names.join(', ')}`
     return agent.runProgram(task, 'disks/power.pl', [verb, mountOptions, ...pairs])
   }
@@ -47,9 +48,8 @@ const ownFileSystems = (agent: Agent, nodes: readonly DockerNode[]): Failures =>
     await Promise.all(
       names.map((name) => {
         deviceOf(name)
-        return agent.runProgram(`${verb} the disk of ${name}`, 'disks/space.sh', [
+        return runJailedProgram(agent, name, `${verb} the disk of ${name}`, 'disks/space.sh', [
           verb,
-          rootOf(name),
         ])
       }),
     )
@@ -69,7 +69,9 @@ const ownFileSystems = (agent: Agent, nodes: readonly DockerNode[]): Failures =>
     },
     stall: async (names) => {
       names.forEach(deviceOf)
-      await Promise.all(names.map((name) => agent.run(['fsfreeze', '-f', rootOf(name)])))
+      await Promise.all(
+        names.map((name) => agent.run(['fsfreeze', '-f', mountPointOf(jailOf(name))])),
+      )
     },
     release: async () => {
       await agent.run(thawArgv)
@@ -90,7 +92,7 @@ const rates = (agent: Agent, nodes: readonly DockerNode[]): Rates => {
   const run = (verb: 'limit' | 'measure', { name }: DockerNode, pid: number, bytes: number) =>
     agent.runProgram(`${verb} the disk of ${name}`, 'disks/rate.sh', [
       verb,
-      rootOf(name),
+      jailOf(name),
       pid,
       bytes,
     ])

@@ -1,18 +1,20 @@
-# Reads and changes files below FOLDER:
+# Runs in a node's jail, and reads and changes its files:
 #
-#   read FOLDER [PATH FROM LENGTH]...    the bytes, in hexadecimal digits
-#   write FOLDER [PATH FROM HEX]...      the same bytes, read back at once: a running node may overwrite them
-#   truncate FOLDER PATH LENGTH          the new length
+#   read [PATH FROM LENGTH]...    the bytes, in hexadecimal digits
+#   write [PATH FROM HEX]...      the same bytes, read back at once: a running node may overwrite them
+#   truncate PATH LENGTH          the new length
+#   mark                          only notes that the files were changed from outside
 #
-# Each answer is a line, which is empty for a file or a range that does not exist. Links are not followed.
+# Each answer is a line, which is empty for a file or a range that does not exist, or is no longer a plain file.
 
 use strict; use Fcntl; use Errno;
-my ($verb, $folder, @rest) = @ARGV;
+my ($folder, $verb, @rest) = ('/data', @ARGV);
 sub opened {
   my ($path, $mode) = @_;
   my $file;
-  return $file if sysopen($file, "$folder/$path", $mode | O_NOFOLLOW);
-  $!{ENOENT} or die "$path: $!\n";
+  # Opening a pipe would wait for ever.
+  return -f $file ? $file : () if sysopen($file, "$folder/$path", $mode | O_NOFOLLOW | O_NONBLOCK);
+  grep { $!{$_} } qw(ENOENT ENOTDIR EISDIR ELOOP ENXIO EACCES EROFS) or die "$path: $!\n";
   return;
 }
 sub bytes_at {
@@ -36,7 +38,9 @@ sub overwrite {
   return bytes_at($file, $from, length $bytes);
 }
 # The mark lies in the folder itself: wiping a node's data removes it too.
-sub mark { open(my $mark, '>', "$folder/.schism-damaged") or die "cannot mark: $!\n" }
+sub mark {
+  sysopen(my $mark, "$folder/.schism-damaged", O_WRONLY | O_CREAT | O_EXCL) or $!{EEXIST} or die "cannot mark: $!\n";
+}
 sub cut {
   my ($path, $length) = @_;
   my $file = opened($path, O_WRONLY) or return '';

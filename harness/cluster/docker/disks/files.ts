@@ -1,11 +1,11 @@
 /**
- * Reads and changes files in data folders from the agent. A running node sees the changes at its next read, because it
+ * Reads and changes files in data folders from the agent, in their jails. A running node sees the changes at its next read, because it
  * has the same page cache.
  */
 import picomatch from 'picomatch'
 import type { DataFile, Disks } from '../../../plugin/capabilities/disks.ts'
 import type { Agent } from '../agent.ts'
-import { rootOf } from './storage.ts'
+import { jailOf, runJailed, runJailedProgram } from './jail.ts'
 
 type Files = Pick<
   Disks,
@@ -18,8 +18,9 @@ const listed = ['-ignore_readdir_race', '-type', 'f', '-printf', '%s %P\\0']
 /** Files that schism writes there during faults. */
 const own = /^\.schism-/
 
-/** Where the agent keeps the copy of a node's data folder. */
-const copyOf = (node: string): string => `/var/tmp/copy-${node}`
+/** Prints the jails whose data has the mark. Without faults that need files, there are no jails. */
+const findMarked =
+  'for jail; do if [ -x "$jail/enter" ] && "$jail/enter" stat /data/.schism-damaged >/dev/null 2>&1; then echo "$jail"; fi; done'
 
 export const dataFiles = (agent: Agent, nodes: readonly string[]): Files => {
   const lines = async (
@@ -27,18 +28,19 @@ export const dataFiles = (agent: Agent, nodes: readonly string[]): Files => {
     node: string,
     ...rest: readonly (string | number)[]
   ): Promise<readonly string[]> => {
-    const args = [verb, rootOf(node), ...rest]
-    const said = await agent.runProgram(`${verb} files of ${node}`, 'disks/files.pl', args)
+    const task = `${verb} files of ${node}`
+    const said = await runJailedProgram(agent, node, task, 'disks/files.pl', [verb, ...rest])
     return said.split('\n').slice(0, -1)
   }
   const buffers = async (...request: Parameters<typeof lines>): Promise<readonly Buffer[]> =>
     (await lines(...request)).map((hex) => Buffer.from(hex, 'hex'))
-  const shell = (script: string, node: string) =>
-    agent.run(['sh', '-c', script, 'sh', rootOf(node), copyOf(node)])
+  const copy = (verb: 'save' | 'restore' | 'compare', node: string) =>
+    runJailedProgram(agent, node, `${verb} the files of ${node}`, 'disks/copy.sh', [verb])
   return {
     list: async (node, glob) => {
-      const argv = ['find', rootOf(node), ...listed]
-      return matchFiles(parseFiles(await agent.run(argv)), glob)
+      const argv = ['find', '/data', ...listed]
+      const listing = await runJailed(agent, node, `list the files of ${node}`, argv)
+      return matchFiles(parseFiles(listing), glob)
     },
     read: (node, places) =>
       buffers('read', node, ...places.flatMap(({ path, at, bytes }) => [path, at, bytes])),
@@ -53,22 +55,16 @@ export const dataFiles = (agent: Agent, nodes: readonly string[]): Files => {
       return left === '' ? undefined : Number(left)
     },
     snapshot: async (node) => {
-      await shell('rm -rf "$2" && mkdir "$2" && cp -a --reflink=auto "$1/." "$2/"', node)
+      await copy('save', node)
     },
     restore: async (node) => {
-      await shell(
-        'find "$1" -mindepth 1 -delete && cp -a --reflink=auto "$2/." "$1/" && : > "$1/.schism-damaged"',
-        node,
-      )
+      await copy('restore', node)
+      await lines('mark', node)
     },
-    changes: async (node) => {
-      const script = 'diff -rq --no-dereference -x ".schism-*" "$2" "$1" | wc -l'
-      return Number(await shell(script, node))
-    },
+    changes: async (node) => Number(await copy('compare', node)),
     damaged: async () => {
-      const script = 'for folder; do [ ! -e "$folder/.schism-damaged" ] || echo "$folder"; done'
-      const said = await agent.run(['sh', '-c', script, 'sh', ...nodes.map(rootOf)])
-      return nodes.filter((node) => said.split('\n').includes(rootOf(node)))
+      const said = await agent.run(['sh', '-c', findMarked, 'sh', ...nodes.map(jailOf)])
+      return nodes.filter((node) => said.split('\n').includes(jailOf(node)))
     },
   }
 }

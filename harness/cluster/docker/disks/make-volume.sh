@@ -1,8 +1,7 @@
-# FOLDER SIZE OPTIONS: makes an ext4 file system in FOLDER.img, mounts it on FOLDER and prints its loop device.
+# JAIL SIZE OPTIONS: makes an ext4 file system in JAIL.img, mounts it on JAIL/data and prints its loop device.
 
 set -e
-folder=$1; image=$1.img
-mkdir -p "$folder"
+folder=$1/data; image=$1.img
 truncate -s "$2" "$image"
 mkfs.ext4 -q -F -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 "$image"
 # The engine copies an image's content only into an empty volume.

@@ -1,85 +1,85 @@
-# VERB MOUNT-OPTIONS [FOLDER DEVICE]...: "fail" makes file systems answer every access with EIO, "remount" repairs them,
+# VERB MOUNT-OPTIONS [JAIL DEVICE]...: "fail" makes file systems answer every access with EIO, "remount" repairs them,
 # and "lose" simulates a power failure. It prints whether a write without a sync was lost (0 or 1), whether a synced
 # write was kept, and how many files and bytes of the node went back to an older state.
 #
 # The ioctl FS_IOC_SHUTDOWN, without a flush of the log, makes a file system forget what is not on its disk. It then
 # answers EIO until its last mount is gone and it is mounted again. The engine may need some ms after a node's end to
 # unmount its own; until then mounting finds the failed file system, and is tried again.
+#
+# This program needs the right to mount. It opens only the mount point, and leaves all files to commands in the jail.
 
-use strict; use IO::Handle;
+use strict;
 my ($verb, $options, %device) = @ARGV;
 
 sub shut_down {
-  open(my $folder, '<', $_[0]) or die "$_[0]: $!\n";
+  open(my $folder, '<', "$_[0]/data") or die "$_[0]: $!\n";
   my $without_flush = pack('L', 2);
   ioctl($folder, 0x8004587d, $without_flush) or die "cannot shut down $_[0]: $!\n";
 }
 
 sub said { my $text = qx($_[0] 2>&1); return $? ? $text || 'failed' : '' }
 
-sub is_mounted { (stat $_[0])[0] != (stat "$_[0]/..")[0] }
+sub is_mounted { (stat "$_[0]/data")[0] != (stat $_[0])[0] }
 
-sub is_well {
-  my $path = "$_[0]/.schism-well";
-  open(my $file, '>', $path) or return 0;
-  close $file;
-  return unlink $path;
+# Runs a shell script in a jail, and returns its output; undefined if it fails.
+sub jailed {
+  my ($jail, $script) = @_;
+  open(my $output, '-|', "$jail/enter", 'sh', '-c', $script) or die "$jail/enter: $!\n";
+  my $text = do { local $/; <$output> } // '';
+  return close $output ? $text : undef;
 }
 
+# Only new files are written: the node may have put a link or a pipe under any name.
+my ($well, $lost, $kept) = map { "/data/.schism-$_-$$" } qw(well unsynced synced);
+sub put { my ($path, $flags) = @_; "dd if=/dev/zero of=$path bs=4k count=1 status=none conv=excl" . ($flags // '') }
+
+sub is_well { defined jailed($_[0], "dd if=/dev/null of=$well conv=excl 2>/dev/null && rm $well") }
+
 sub remount {
-  my ($folder) = @_;
-  my $device = $device{$folder};
+  my ($jail) = @_;
+  my ($folder, $device) = ("$jail/data", $device{$jail});
   # A loop device disappears with its last user.
   open(my $held, '<', $device) or die "$device: $!\n";
   my $problem = '';
   for my $try (1 .. 40) {
-    $problem = is_mounted($folder) ? said("umount '$folder'") : '';
+    $problem = is_mounted($jail) ? said("umount '$folder'") : '';
     $problem ||= said("mount -t ext4 -o $options '$device' '$folder'");
-    return if !$problem && is_well($folder);
+    return if !$problem && is_well($jail);
     $problem ||= 'the file system is still in use';
     select(undef, undef, undef, 0.05);
   }
-  die "$folder: $problem\n";
-}
-
-sub put {
-  open(my $file, '>', $_[0]) or die "$_[0]: $!\n";
-  print $file 'x' x 4096;
-  return $file;
+  die "$jail: $problem\n";
 }
 
 # Path => [bytes, time of the last change].
 sub listing {
-  open(my $find, '-|', 'find', $_[0], '-type', 'f', '-printf', '%P\t%s\t%T@\0');
-  local $/ = "\0";
-  return { map { chomp; /(.*)\t(.*)\t(.*)/s; ($1, [$2, $3]) } <$find> };
+  my $found = jailed($_[0], q{find /data -type f -printf '%P\t%s\t%T@\0'}) // '';
+  return { map { /(.*)\t(.*)\t(.*)/s; ($1, [$2, $3]) } split /\0/, $found };
+}
+
+sub fail_after {
+  my ($jail, $script) = @_;
+  jailed($jail, $script) // die "cannot write to $jail\n";
+  shut_down($jail);
+  remount($jail);
 }
 
 sub power_failure {
-  my ($folder) = @_;
-  my ($lost, $kept) = ("$folder/.schism-unsynced", "$folder/.schism-synced");
-  my $before = listing($folder);
-  close put($lost);
-  shut_down($folder);
-  remount($folder);
-  my $after = listing($folder);
+  my ($jail) = @_;
+  my $before = listing($jail);
+  fail_after($jail, put($lost));
+  my $after = listing($jail);
   my ($files, $bytes) = (0, 0);
   for (keys %$before) {
     my ($size, $time) = $after->{$_} ? @{$after->{$_}} : (0, '');
     $files++ if $size != $before->{$_}[0] || $time ne $before->{$_}[1];
     $bytes += $before->{$_}[0] - $size if $size < $before->{$_}[0];
   }
-  my $is_lost = !-e $lost;
+  my $is_lost = !$after->{substr $lost, length '/data/'};
   # A second failure shows that a synced write survives.
-  my $synced = put($kept);
-  $synced->flush; $synced->sync or die "sync: $!\n"; close $synced;
-  close put($lost);
-  shut_down($folder);
-  remount($folder);
-  my $is_kept = (-s $kept || 0) == 4096 && !-e $lost;
-  unlink $lost, $kept;
-  system('sync', '-f', $folder);
-  printf '%d %d %d %d', $is_lost, $is_kept, $files, $bytes;
+  fail_after($jail, "rm -f $lost && " . put($kept, ',fsync') . ' && ' . put($lost));
+  my $left = jailed($jail, "stat -c %s $kept $lost 2>/dev/null; rm -f $kept $lost; sync -f /data");
+  printf '%d %d %d %d', $is_lost, $left eq "4096\n", $files, $bytes;
 }
 
 if ($verb eq 'fail') { shut_down($_) for keys %device }

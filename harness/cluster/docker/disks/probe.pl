@@ -1,8 +1,8 @@
-# FOLDER PATIENCE: tries to write a file, and prints "written", "waits" if that takes longer than PATIENCE (s),
+# Runs in a node's jail. PATIENCE: tries to write a file, and prints "written", "waits" if that takes longer than PATIENCE (s),
 # "unmounted", or the error. A child process does it, because a write can hang in the kernel as long as a fault lasts.
 
-use strict; use Errno;
-my ($folder, $patience) = @ARGV;
+use strict; use Errno; use Fcntl;
+my ($folder, $patience) = ('/data', @ARGV);
 pipe(my $read, my $write);
 my $pid = fork // die "fork: $!\n";
 if (!$pid) {
@@ -27,7 +27,7 @@ sub attempt {
 }
 
 sub written {
-  open(my $file, '>', $_[0]) or return name();
+  sysopen(my $file, $_[0], O_WRONLY | O_CREAT | O_EXCL) or return name();
   my $written = syswrite($file, 'x' x 4096) // return name();
   return $written == 4096 && close($file) ? 'written' : name();
 }

@@ -1,5 +1,5 @@
-# limit FOLDER PID BYTES: limits the disk of a node's control group to so many bytes a second; 0 lifts the limit.
-# measure FOLDER PID BYTES: writes so many bytes in the node's control group, past the page cache; prints dd's summary.
+# limit JAIL PID BYTES: limits the disk of a node's control group to so many bytes a second; 0 lifts the limit.
+# measure JAIL PID BYTES: writes so many bytes in the node's control group, past the page cache; prints dd's summary.
 # PID is the node's process. Control groups have blkio.throttle files in version 1, and io.max in version 2.
 
 set -e
@@ -13,13 +13,14 @@ fi
 
 if [ "$1" = measure ]; then
   echo $$ > "$group/cgroup.procs"
-  trap 'rm -f "$2/.schism-rate"' EXIT
-  LC_ALL=C dd if=/dev/zero of="$2/.schism-rate" bs=8k count=$(($4 / 8192)) oflag=direct 2>&1 | tail -1
+  file=/data/.schism-rate-$$
+  trap '"$2/enter" rm -f "$file"' EXIT
+  LC_ALL=C "$2/enter" dd if=/dev/zero of="$file" bs=8k count=$(($4 / 8192)) oflag=direct conv=excl 2>&1 | tail -1
   exit
 fi
 
 # Only whole disks can be limited: a partition stands for its disk.
-device=$(findmnt -no MAJ:MIN -T "$2" | tr -d ' ')
+device=$(findmnt -no MAJ:MIN -T "$2/data" | tail -1 | tr -d ' ')
 [ ! -e "/sys/dev/block/$device/partition" ] || device=$(cat "/sys/dev/block/$device/../dev")
 if [ ! -e "/sys/dev/block/$device" ]; then
   echo "the data folder's file system has no block device of its own" >&2

@@ -1,12 +1,15 @@
-# fill FOLDER: takes all free space of the folder's file system. What fallocate cannot reserve is written.
-# empty FOLDER: gives the space back, and syncs, so that a power failure right afterwards does not take it again.
+# Runs in a node's jail.
+# fill: takes all free space of the data's file system. What fallocate cannot reserve is written.
+# empty: gives the space back, and syncs, so that a power failure right afterwards does not take it again.
 
-ballast=$2/.schism-ballast
+ballast=/data/.schism-ballast
 if [ "$1" = fill ]; then
-  free=$(df --output=avail -B1 "$2" | tail -1)
+  # New files only: the node may have put a link or a pipe in their place.
+  [ -f "$ballast" ] && [ ! -L "$ballast" ] || rm -rf "$ballast"
+  free=$(($(stat -f -c '%a * %S' /data)))
   if [ "$free" -gt 0 ]; then fallocate -l "$free" "$ballast" 2>/dev/null; fi
-  dd if=/dev/zero of="$ballast-rest" bs=4k 2>/dev/null
+  dd if=/dev/zero of="$ballast-$$" bs=4k conv=excl 2>/dev/null
   exit 0
 fi
-[ -e "$ballast" ] || [ -e "$ballast-rest" ] || exit 0
-rm -f "$ballast" "$ballast-rest" && sync "$2"
+[ -n "$(find /data -maxdepth 1 -name '.schism-ballast*')" ] || exit 0
+rm -rf "$ballast"* && sync /data

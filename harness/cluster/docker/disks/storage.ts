@@ -10,6 +10,7 @@
 import type { Ability } from '../../../plugin/capabilities/abilities.ts'
 import type { Agent, AgentStorage } from '../agent.ts'
 import { type Labels, labelOf } from '../labels.ts'
+import { jailOf, makeJail, mountPointOf } from './jail.ts'
 
 /** `plain` volumes, ones that are `visible` to the agent, or file systems of their `own`. */
 export type Storage = 'plain' | 'visible' | 'own'
@@ -20,11 +21,8 @@ export const storageFor = (needs: Readonly<Record<string, readonly Ability[]>>):
   return wanted.includes('files') || wanted.includes('disk-rate') ? 'visible' : 'plain'
 }
 
-/** Where the agent sees a node's data. */
-export const rootOf = (node: string): string => `/disks/${node}`
-
-/** To change files of the users that nodes run as, and keep their owners. */
-const anyFile = ['DAC_OVERRIDE', 'FOWNER', 'CHOWN', 'FSETID']
+/** To change files of the users that nodes run as and keep their owners, and to give up all other rights in a jail. */
+const anyFile = ['DAC_OVERRIDE', 'FOWNER', 'CHOWN', 'FSETID', 'SETPCAP']
 
 /** Loop devices, and /dev/loop-control. */
 const loopDevices = ['b 7:* rwm', 'c 10:237 rwm']
@@ -41,7 +39,7 @@ export const agentStorage = (
   const mounts = [...volumes].map(([node, volume]) => ({
     Type: 'volume' as const,
     Source: volume,
-    Target: rootOf(node),
+    Target: mountPointOf(jailOf(node)),
     VolumeOptions: {
       // Only the node's own mount may copy the image's content into the volume.
       NoCopy: true,
@@ -56,26 +54,28 @@ export const agentStorage = (
 export const thawArgv = [
   'sh',
   '-c',
-  'for folder in /disks/*/; do fsfreeze -u "$folder" 2>/dev/null; done; true',
+  'for folder in /disks/*/data; do fsfreeze -u "$folder" 2>/dev/null; done; true',
 ] as const
 
 /** Options of the engine's `local` volume driver. */
 export type VolumeOptions = Readonly<Record<'type' | 'device' | 'o', string>>
 
-/** ext4 writes data out after five minutes instead of five seconds, so that more can be lost. */
-export const mountOptions = 'commit=300,noinit_itable'
+/** ext4 writes data out after five minutes instead of five seconds, so that more can be lost. A node can make devices. */
+export const mountOptions = 'nodev,commit=300,noinit_itable'
 
 /** Of a sparse file: only what is written takes space. */
 const imageSize = '2G'
 
-/** Creates a node's own file system, if it gets one. @returns the options of its volume */
+/** Creates a node's jail and its own file system, if faults need them. @returns the options of its volume */
 export const prepareVolume = async (
   agent: Promise<Agent>,
   storage: Storage,
   node: string,
 ): Promise<VolumeOptions | undefined> => {
-  if (storage !== 'own') return undefined
-  const device = await mountNew(await agent, rootOf(node), imageSize)
+  if (storage === 'plain') return undefined
+  await makeJail(await agent, jailOf(node))
+  if (storage === 'visible') return undefined
+  const device = await mountNew(await agent, jailOf(node), imageSize)
   return { type: 'ext4', device, o: mountOptions }
 }
 
@@ -85,12 +85,12 @@ export const syncVolumes = async (
   nodes: readonly { readonly name: string; readonly device: string | undefined }[],
 ): Promise<void> => {
   const own = nodes.filter(({ device }) => device !== undefined)
-  await Promise.all(own.map(({ name }) => agent.run(['sync', '-f', rootOf(name)])))
+  await Promise.all(own.map(({ name }) => agent.run(['sync', '-f', mountPointOf(jailOf(name))])))
 }
 
-/** Makes an ext4 file system in `<folder>.img` and mounts it on the folder. @returns its loop device */
-export const mountNew = async (agent: Agent, folder: string, size: string): Promise<string> => {
-  const args = [folder, size, mountOptions]
-  const task = `make a file system in ${folder}`
+/** Makes an ext4 file system in `<jail>.img`, and mounts it as the jail's data. @returns its loop device */
+export const mountNew = async (agent: Agent, jail: string, size: string): Promise<string> => {
+  const args = [jail, size, mountOptions]
+  const task = `make a file system in ${jail}`
   return (await agent.runProgram(task, 'disks/make-volume.sh', args)).trim()
 }

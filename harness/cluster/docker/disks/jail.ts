@@ -1,0 +1,32 @@
+/** Every program that opens a file of a node runs in that node's jail. `make-jail.sh` explains why, and what is in it. */
+import type { Agent } from '../agent.ts'
+import { programCommand } from '../programs.ts'
+
+/** The folder of a node's jail in the agent's container. */
+export const jailOf = (node: string): string => `/disks/${node}`
+
+/** Where the agent mounts a node's data. Outside the jail, only this mount point itself may be opened. */
+export const mountPointOf = (jail: string): string => `${jail}/data`
+
+export const makeJail = (agent: Agent, jail: string): Promise<string> =>
+  agent.runProgram(`make the jail ${jail}`, 'disks/make-jail.sh', [jail])
+
+/**
+ * Runs a command in a node's jail, where its data is `/data`, and returns its output.
+ * @throws EnvironmentError "cannot <task>: <its output>"
+ */
+export const runJailed = (
+  agent: Agent,
+  node: string,
+  task: string,
+  argv: readonly string[],
+): Promise<string> => agent.runTask(task, [`${jailOf(node)}/enter`, ...argv])
+
+/** The same for one of our programs (programs.ts). */
+export const runJailedProgram = (
+  agent: Agent,
+  node: string,
+  task: string,
+  file: string,
+  args: readonly (string | number)[],
+): Promise<string> => runJailed(agent, node, task, programCommand(file, args))

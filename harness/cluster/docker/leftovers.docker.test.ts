@@ -1,0 +1,47 @@
+/** Controllers in PID namespaces of their own, as in two containers that share an engine. */
+import { once } from 'node:events'
+import { setTimeout as delay } from 'node:timers/promises'
+import { execa } from 'execa'
+import { expect, test } from 'vitest'
+import { openEngine } from './engine.ts'
+import { clean } from './remove.ts'
+import { bytesOf, leftOf, toyRequest, withCluster } from './testing/toy-cluster.ts'
+
+/** Starts a controller that cleans up, brings up a cluster, says so and waits. */
+const startElsewhere = (runId: string) => {
+  const script = `
+    const { dockerCluster } = await import(${JSON.stringify(`${import.meta.dirname}/docker.ts`)})
+    const { toyRequest } = await import(${JSON.stringify(`${import.meta.dirname}/testing/toy-cluster.ts`)})
+    await dockerCluster.clean({ all: true })
+    await dockerCluster.up(toyRequest({ runId: '${runId}', nodes: 1 }))
+    console.log('up')
+    setInterval(() => {}, 1000)
+  `
+  const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', script]
+  return execa('unshare', ['--pid', '--kill-child', '--mount-proc', ...node], { reject: false })
+}
+
+/** Other tests may be starting a cluster, but never in another namespace. */
+const cleanAtOnce = () => clean(openEngine(), { all: false, startMs: 0 })
+
+test.runIf(process.getuid?.() === 0)(
+  'a live run in another PID namespace is left alone, and is removed once its controller is dead',
+  async () => {
+    await withCluster({ nodes: 1 }, async (cluster, ownRun) => {
+      const { runId } = toyRequest()
+      const other = startElsewhere(runId)
+      await once(other.stdout, 'data')
+      await cleanAtOnce()
+      expect([(await leftOf(ownRun)).length, (await leftOf(runId)).length]).toEqual([5, 5])
+      expect(await bytesOf(cluster, 'n1')).toBeGreaterThan(0)
+
+      other.kill('SIGKILL')
+      await other
+      await delay(500)
+      await clean(openEngine(), { all: false })
+      expect(await leftOf(runId), 'so young a run may be starting').toHaveLength(5)
+      await expect.poll(() => cleanAtOnce().then(() => leftOf(runId))).toEqual([])
+      expect(await leftOf(ownRun)).toHaveLength(5)
+    })
+  },
+)

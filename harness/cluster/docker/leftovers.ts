@@ -1,0 +1,75 @@
+/**
+ * Finds the dead runs of controllers that we cannot see, because they are in another container or on another machine.
+ * In doubt, a run is alive.
+ *
+ * The engine is all that such controllers share with us. A live controller keeps a connection to its agent open, and the program at its other end exits when
+ * that connection closes. A run that is just starting has no such connection yet, so it must also be old enough.
+ */
+import { findLiveness } from './controller.ts'
+import { attempt, type Engine } from './engine.ts'
+import { type Labels, labelOf } from './labels.ts'
+
+/** A container, network or volume. */
+export interface Owned {
+  readonly id: string
+  readonly labels: Labels
+  /** By the engine's clock, ms since 1970. */
+  readonly createdMs: number
+  readonly isNetwork?: true
+}
+
+/** How long a cluster may take from its newest container to the connection with its agent, ms. */
+export const START_MS = 60_000
+
+/** Containers outside a cluster have no agent: those from which the deterministic machine makes its disks. */
+const WITHOUT_AGENT_MS = 3_600_000
+
+/** @returns the keys (`keyOfRun`) of the dead runs among the owners of these things */
+export const findAbandonedRuns = async (
+  engine: Engine,
+  things: readonly Owned[],
+  startMs = START_MS,
+): Promise<ReadonlySet<string>> => {
+  const dead = new Set<string>()
+  for (const key of new Set(things.map(({ labels }) => keyOfRun(labels)))) {
+    const own = things.filter(({ labels }) => keyOfRun(labels) === key)
+    const controller = own[0]!.labels[labelOf.controller] ?? ''
+    // Earlier versions of schism had no scope and did not mark their agents, so nothing shows that their runs are dead.
+    const hasScope = controller.split(':').length === 3
+    if (
+      hasScope &&
+      findLiveness(controller) === 'unknown' &&
+      (await isAbandoned(engine, own, startMs))
+    )
+      dead.add(key)
+  }
+  return dead
+}
+
+/** Two controllers may use one run id, such as `doctor`. */
+export const keyOfRun = (labels: Labels): string =>
+  `${labels[labelOf.controller]} ${labels[labelOf.run]}`
+
+const isAbandoned = async (
+  engine: Engine,
+  own: readonly Owned[],
+  startMs: number,
+): Promise<boolean> => {
+  const agents = own.filter(({ labels }) => labelOf.agent in labels)
+  const isCluster = agents.length > 0 || own.some(({ isNetwork }) => isNetwork)
+  const { SystemTime } = await attempt('ask the engine for its time', () => engine.info())
+  const idleMs = Date.parse(SystemTime) - Math.max(...own.map(({ createdMs }) => createdMs))
+  if (!(idleMs > (isCluster ? startMs : WITHOUT_AGENT_MS))) return false
+  return !(await Promise.all(agents.map(({ id }) => isConnected(engine, id)))).includes(true)
+}
+
+const isConnected = async (engine: Engine, agent: string): Promise<boolean> => {
+  const inspect = () => engine.getContainer(agent).inspect()
+  const { ExecIDs } = (await attempt('inspect an agent', inspect, [404])) ?? {}
+  const programs = await Promise.all(
+    (ExecIDs ?? []).map((id) =>
+      attempt('inspect an agent', () => engine.getExec(id).inspect(), [404]),
+    ),
+  )
+  return programs.some((program) => program?.Running)
+}
