@@ -8,7 +8,9 @@ import { ownController } from './controller.ts'
 export const labelOf = {
   run: 'schism.run',
   host: 'schism.host',
+  /** The process id and the start time of the controller, and the scope in which they mean something. */
   controller: 'schism.controller',
+  scope: 'schism.scope',
   /** The value of SCHISM_JOB, by which a job on a shared engine finds its own containers. */
   job: 'schism.job',
   /** The agent of a run. */
@@ -28,9 +30,18 @@ export const labelOf = {
 export type Labels = Readonly<Record<string, string>>
 
 /** The labels of everything that this process creates for a run. */
-export const labelsOfRun = (runId: string): Labels => ({
-  [labelOf.run]: runId,
-  [labelOf.host]: hostname(),
-  [labelOf.controller]: ownController(),
-  ...(process.env.SCHISM_JOB ? { [labelOf.job]: process.env.SCHISM_JOB } : {}),
-})
+export const labelsOfRun = (runId: string): Labels => {
+  // In two labels: an earlier version of schism would not recognize a live process in one with the scope.
+  const [pid, start, scope] = ownController().split(':')
+  return {
+    [labelOf.run]: runId,
+    [labelOf.host]: hostname(),
+    [labelOf.controller]: `${pid}:${start}`,
+    [labelOf.scope]: scope!,
+    ...(process.env.SCHISM_JOB ? { [labelOf.job]: process.env.SCHISM_JOB } : {}),
+  }
+}
+
+/** The controller of a labelled thing, as `ownController` names it. */
+export const controllerOf = (labels: Labels): string =>
+  `${labels[labelOf.controller]}:${labels[labelOf.scope] ?? ''}`

@@ -7,7 +7,7 @@
  */
 import { findLiveness } from './controller.ts'
 import { attempt, type Engine } from './engine.ts'
-import { type Labels, labelOf } from './labels.ts'
+import { controllerOf, type Labels, labelOf } from './labels.ts'
 
 /** A container, network or volume. */
 export interface Owned {
@@ -33,9 +33,9 @@ export const findAbandonedRuns = async (
   const dead = new Set<string>()
   for (const key of new Set(things.map(({ labels }) => keyOfRun(labels)))) {
     const own = things.filter(({ labels }) => keyOfRun(labels) === key)
-    const controller = own[0]!.labels[labelOf.controller] ?? ''
+    const controller = controllerOf(own[0]!.labels)
     // Earlier versions of schism had no scope and did not mark their agents, so nothing shows that their runs are dead.
-    const hasScope = controller.split(':').length === 3
+    const hasScope = labelOf.scope in own[0]!.labels
     if (
       hasScope &&
       findLiveness(controller) === 'unknown' &&
@@ -47,8 +47,7 @@ export const findAbandonedRuns = async (
 }
 
 /** Two controllers may use one run id, such as `doctor`. */
-export const keyOfRun = (labels: Labels): string =>
-  `${labels[labelOf.controller]} ${labels[labelOf.run]}`
+export const keyOfRun = (labels: Labels): string => `${controllerOf(labels)} ${labels[labelOf.run]}`
 
 const isAbandoned = async (
   engine: Engine,

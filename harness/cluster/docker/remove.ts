@@ -14,7 +14,7 @@ import { jailOf, mountPointOf } from './disks/jail.ts'
 import { thawArgv } from './disks/storage.ts'
 import { baseImageOf } from './dockerfile.ts'
 import { attempt, type Engine, engineAddress } from './engine.ts'
-import { type Labels, labelOf } from './labels.ts'
+import { controllerOf, type Labels, labelOf } from './labels.ts'
 import { findAbandonedRuns, keyOfRun, type Owned } from './leftovers.ts'
 import { openOtherEngines } from './swarm.ts'
 import { cleanTempFolders } from './temp-folder.ts'
@@ -38,7 +38,7 @@ export const clean = async (
   )
   const dead = new Set(found.flat())
   const isLeft = (labels: Labels): boolean => {
-    const controller = labels[labelOf.controller] ?? ''
+    const controller = controllerOf(labels)
     if (controller === ownController()) return false
     const liveness = findLiveness(controller)
     return liveness === 'unknown' ? dead.has(keyOfRun(labels)) : all || liveness === 'dead'
