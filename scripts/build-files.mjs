@@ -1,6 +1,6 @@
 /**
  * `npm run build`, after the compiler: removes compiled files whose source is gone, which would be loaded as plug-ins, and puts the
- * bundled pages and the Perl and shell programs for containers beside the compiled code that reads them.
+ * bundled pages, the digests of downloads and the Perl and shell programs for containers beside the compiled code that reads them.
  */
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { buildPage, pageFileNames } from '../dist/results/report/page-build.js'
 import { root } from './setup.mjs'
 
 for (const file of readdirSync(join(root, 'dist'), { recursive: true })) {
-  const stem = /^(?!vendor\/)(.*?)(?:\.d\.ts|\.js)$/.exec(file)?.[1]
+  const stem = /^(.*?)(?:\.d\.ts|\.js)$/.exec(file)?.[1]
   if (stem === undefined || file.includes('/page/')) continue
   const hasSource = ['.ts', '.tsx'].some((ending) => existsSync(join(root, stem + ending)))
   if (!hasSource) rmSync(join(root, 'dist', file))
@@ -26,3 +26,5 @@ for (const folder of ['harness/cluster/docker', 'harness/vm'])
   for (const file of readdirSync(join(root, folder), { recursive: true }))
     if (/\.(pl|sh)$|hold\.s$/.test(file))
       copyFileSync(join(root, folder, file), join(root, 'dist', folder, file))
+
+copyFileSync(join(root, 'downloads.lock.json'), join(root, 'dist', 'downloads.lock.json'))

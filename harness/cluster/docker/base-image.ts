@@ -19,6 +19,7 @@ import {
 } from './apt-sources.ts'
 import { baseImageOf } from './dockerfile.ts'
 import { attempt, type Engine } from './engine.ts'
+import { findDebianImage, NOT_PINNED } from './pins.ts'
 import { finished, pullImage } from './pull.ts'
 import { withTempFolder } from './temp-folder.ts'
 
@@ -33,9 +34,8 @@ export const ensureBaseImage = async (
   const known = await imageId(engine, name)
   if (known !== undefined) return known
   const [repo, tag] = name.split(':') as [string, string]
-  // Without a registry's name: the engine's configuration decides.
-  const published = `debian:${release}-slim`
-  progress(`base image: pulling ${published}`)
+  const published = findDebianImage(release)
+  progress(`base image: pulling ${published}${published.includes('@') ? '' : ` ${NOT_PINNED}`}`)
   const isPulled = await succeeds(pullImage(engine, published, signal))
   signal.throwIfAborted()
   if (isPulled)

@@ -18,6 +18,7 @@ import type { Engine } from './engine.ts'
 import { asStream, buildFolder } from './folder.ts'
 import { labelOf } from './labels.ts'
 import { buildFromNpm, npmDockerfile } from './npm.ts'
+import { findCondaFiles, NOT_PINNED, readPins } from './pins.ts'
 import { pullImage } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
@@ -157,18 +158,44 @@ const ensureDownloaded = async (
     'debian' in image
       ? (await ensureBuilt(engine, label, { packages: image.debian }, request)).name
       : baseImage
-  const dockerfile =
-    'npm' in image ? npmDockerfile(from, image.npm) : condaDockerfile(from, image.conda)
-  const name = imageTag(label, dockerfile, baseId)
+  const download = 'npm' in image ? describeNpm(from, image.npm) : describeConda(from, image.conda)
+  const name = imageTag(label, download.dockerfile, baseId)
   const known = await imageId(engine, name)
   if (known !== undefined) return { name, id: known }
-  const source =
-    'npm' in image ? `${image.npm} from npm` : `${image.conda.join(', ')} from conda-forge`
-  progress(`image ${name}: building with ${source}`)
-  const options = { name, labels: { [labelOf.base]: baseId }, signal }
-  return 'npm' in image
-    ? buildFromNpm(engine, image.npm, dockerfile, options)
-    : buildFromConda(engine, image.conda, dockerfile, options)
+  progress(
+    `image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`,
+  )
+  return download.build(engine, { name, labels: { [labelOf.base]: baseId }, signal })
+}
+
+interface Download {
+  readonly source: string
+  readonly isPinned: boolean
+  /** Contains the digests, so that an image from before a pin is not used. */
+  readonly dockerfile: string
+  build(engine: Engine, options: Omit<BuildOptions, 'args' | 'dockerfile'>): Promise<PreparedImage>
+}
+
+const describeNpm = (base: string, name: string): Download => {
+  const npm = { name, digest: readPins().npm[name] }
+  const dockerfile = npmDockerfile(base, npm)
+  return {
+    source: `${name} from npm`,
+    isPinned: npm.digest !== undefined,
+    dockerfile,
+    build: (engine, options) => buildFromNpm(engine, npm, dockerfile, options),
+  }
+}
+
+const describeConda = (base: string, packages: readonly string[]): Download => {
+  const conda = { packages, files: findCondaFiles(packages) }
+  const dockerfile = condaDockerfile(base, conda)
+  return {
+    source: `${packages.join(', ')} from conda-forge`,
+    isPinned: conda.files !== undefined,
+    dockerfile,
+    build: (engine, options) => buildFromConda(engine, conda, dockerfile, options),
+  }
 }
 
 /** Builds every time: the engine's cache knows what has changed. */

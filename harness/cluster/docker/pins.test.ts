@@ -1,0 +1,49 @@
+import { createHash } from 'node:crypto'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { loadCatalog } from '../../catalog.ts'
+import { downloadFromNpm } from './npm.ts'
+import { findCondaFiles, findDebianImage, readPins } from './pins.ts'
+import { withTempFolder } from './temp-folder.ts'
+
+// Only x86-64 has pins.
+test.runIf(process.arch === 'x64')(
+  'every package that a system takes from npm or conda-forge has a digest (scripts/pin-downloads.ts)',
+  async () => {
+    const pins = readPins()
+    const { systems } = await loadCatalog()
+    const images = [...systems.values()].flatMap(({ image, versions = {} }) => [
+      image,
+      ...Object.values(versions),
+    ])
+    for (const image of images) {
+      if ('npm' in image) expect(pins.npm[image.npm], image.npm).toMatch(/^sha512-[\w+/]{86}==$/)
+      if ('reference' in image) expect(image.reference).toContain('@sha256:')
+      if ('conda' in image)
+        for (const file of findCondaFiles(image.conda, pins) ?? ['no pin'])
+          expect(file, image.conda.join()).toMatch(/#[0-9a-f]{64}$/)
+    }
+  },
+)
+
+test('a base image with a pin is pulled by its digest', () => {
+  const pins = { ...readPins(), images: { 'debian:bookworm-slim': 'sha256:abc' } }
+  expect(findDebianImage('bookworm', pins)).toBe('debian@sha256:abc')
+  expect(findDebianImage('sid', pins)).toBe('debian:sid-slim')
+})
+
+test('an npm package with another digest is refused', () =>
+  withTempFolder(async (folder) => {
+    // npm packs a folder as it would download a package, and needs no registry for it.
+    const [name, into] = [join(folder, 'server'), join(folder, 'download')]
+    for (const path of [name, into]) mkdirSync(path)
+    writeFileSync(join(name, 'package.json'), '{ "name": "server", "version": "1.0.0" }')
+    const download = (digest: string) =>
+      downloadFromNpm({ name, digest }, into, new AbortController().signal)
+    await expect(download('sha512-other')).rejects.toThrow(
+      /the download has the digest sha512-\S+, expected sha512-other$/,
+    )
+    const packed = readFileSync(join(into, readdirSync(into)[0]!))
+    await download(`sha512-${createHash('sha512').update(packed).digest('base64')}`)
+  }))

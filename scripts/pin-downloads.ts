@@ -1,0 +1,96 @@
+/**
+ * `npx tsx scripts/pin-downloads.ts`: adds to `downloads.lock.json` the digests that it lacks, and drops those that no system
+ * needs. It never changes a digest; to renew one, remove its line first. Needs micromamba, and for base images an engine that
+ * reaches a registry.
+ */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { loadCatalog } from '../harness/catalog.ts'
+import { openEngine } from '../harness/cluster/docker/engine.ts'
+import {
+  nameCondaRequest,
+  nameDebianImage,
+  PINS_FILE,
+  readPins,
+} from '../harness/cluster/docker/pins.ts'
+import { withTempFolder } from '../harness/cluster/docker/temp-folder.ts'
+import { messageOf } from '../harness/errors.ts'
+import { debianReleases } from '../harness/plugin/container.ts'
+
+const old = readPins()
+const { systems } = await loadCatalog()
+const images = [...systems.values()].flatMap(({ image, versions = {} }) => [
+  image,
+  ...Object.values(versions),
+])
+const condaFiles = { ...old.condaFiles }
+
+/** Keeps the known pins of these names, and asks for the others. */
+const complete = async (
+  known: Readonly<Record<string, string>>,
+  lookUps: readonly (readonly [name: string, ask: () => Promise<string>])[],
+): Promise<Record<string, string>> => {
+  const pins: Record<string, string> = {}
+  for (const [name, ask] of new Map(lookUps))
+    try {
+      pins[name] = known[name] ?? (await ask())
+    } catch (error) {
+      console.error(`${name}: not pinned: ${messageOf(error)}`)
+      process.exitCode = 1
+    }
+  return pins
+}
+
+const askEngine = async (name: string): Promise<string> => {
+  const abortSignal = AbortSignal.timeout(20_000)
+  return (await openEngine().getImage(name).distribution({ abortSignal })).Descriptor.digest
+}
+
+const askNpm = async (name: string): Promise<string> => {
+  const { stdout } = await execa('npm', ['view', name, 'dist.integrity'])
+  if (!stdout.startsWith('sha512-')) throw new Error('the registry has no SHA-512 for it')
+  return stdout
+}
+
+const askConda = async (packages: readonly string[], folder: string): Promise<string> => {
+  const places = ['--root-prefix', folder, '--prefix', join(folder, 'unused')]
+  const options = ['--dry-run', '--json', '--yes', '--no-rc', '--channel', 'conda-forge']
+  const { stdout } = await execa('micromamba', ['create', ...options, ...places, ...packages])
+  const files: { subdir: string; fn: string; sha256?: string }[] = JSON.parse(stdout).actions.LINK
+  for (const { subdir, fn, sha256 } of files) {
+    if (!sha256) throw new Error(`conda-forge has no SHA-256 for ${fn}`)
+    condaFiles[`${subdir}/${fn}`] ??= sha256
+  }
+  return files.map(({ subdir, fn }) => `${subdir}/${fn}`).join(' ')
+}
+
+const baseImages = await complete(
+  old.images,
+  debianReleases.map(nameDebianImage).map((name) => [name, () => askEngine(name)]),
+)
+const npm = await complete(
+  old.npm,
+  images.filter((image) => 'npm' in image).map(({ npm }) => [npm, () => askNpm(npm)]),
+)
+const ownRequests = await withTempFolder((folder) =>
+  complete(
+    old.condaRequests,
+    images
+      .filter((image) => 'conda' in image)
+      .map(({ conda }) => [nameCondaRequest(conda), () => askConda(conda, folder)]),
+  ),
+)
+// Machines with another processor have pinned these.
+const otherRequests = Object.entries(old.condaRequests).filter(
+  ([name]) => !name.startsWith(nameCondaRequest([])),
+)
+const condaRequests = { ...Object.fromEntries(otherRequests), ...ownRequests }
+const used = Object.values(condaRequests).flatMap((files) => files.split(' '))
+const pins = {
+  images: baseImages,
+  npm,
+  condaRequests,
+  condaFiles: Object.fromEntries(used.toSorted().map((file) => [file, condaFiles[file]])),
+}
+writeFileSync(PINS_FILE, `${JSON.stringify(pins, null, 2)}\n`)
