@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { cachedPage } from './page-build.ts'
+import { buildPage, cachedPage } from './page-build.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-build-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -27,4 +27,18 @@ test('a page is bundled into a script, a style and a worker, and again when a so
   expect(second.worker).toContain('second')
   // One build of a folder is kept, whole.
   expect(readdirSync(cache)).toHaveLength(1)
+})
+
+test('a page carries the licence of each package in it, and a package without one is refused', async () => {
+  const sources = join(folder, 'licensed')
+  const library = join(sources, 'node_modules/@some/library')
+  mkdirSync(library, { recursive: true })
+  writeFileSync(join(sources, 'main.tsx'), `import '@some/library'`)
+  writeFileSync(join(library, 'package.json'), '{ "name": "@some/library", "version": "1.2.3" }')
+  writeFileSync(join(library, 'index.js'), 'console.log(1)')
+  await expect(buildPage(sources)).rejects.toThrow(/library cannot be bundled: it has no licence/)
+  writeFileSync(join(library, 'LICENSE.md'), 'Copyright Somebody\r\n')
+  expect((await buildPage(sources)).script).toContain(
+    '/*! @some/library 1.2.3\n\nCopyright Somebody\n*/',
+  )
 })

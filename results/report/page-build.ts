@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Rolldown } from 'vite'
@@ -84,10 +84,24 @@ const bundle = async (sources: string, entry: string) => {
     throw new Error(`${entry} became ${output.length} files: expected a script and a style`)
   const inputs = chunk.moduleIds.map((id) => id.replace(/\?.*$/, ''))
   return {
-    script: chunk.code,
+    script: chunk.code + (await quoteLicences(inputs)),
     style: String(style ?? ''),
     inputs: inputs.filter((id) => !id.includes('\0')),
   }
+}
+
+/** A comment with the licence of each package in a bundle. Reports travel alone, so the script itself must carry them. */
+const quoteLicences = async (inputs: readonly string[]): Promise<string> => {
+  const folders = inputs.flatMap((path) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [])
+  const comments = [...new Set(folders)].toSorted().map(async (folder) => {
+    const file = (await readdir(folder)).find((name) => /^licen[cs]e/i.test(name))
+    if (file === undefined) throw new Error(`${folder} cannot be bundled: it has no licence file`)
+    const { name, version } = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
+    const text = await readFile(join(folder, file), 'utf8')
+    // Browsers change line ends before they compare a script with its hash.
+    return `\n/*! ${name} ${version}\n\n${text.replaceAll('\r', '').replaceAll('*/', '* /')}*/`
+  })
+  return (await Promise.all(comments)).join('')
 }
 
 /** By path; the hash of a file that is gone is empty. */
