@@ -16,7 +16,7 @@ const expect = { poll: { timeout: 30_000 } }
 const slow = [
   ...['campaign', 'ci', 'exit-codes', 'hunt', 'model'].map((name) => `harness/cli/${name}.test.ts`),
   ...['determinism', 'memory'].map((name) => `harness/hunt/${name}.test.ts`),
-  'harness/queue/queue.test.ts',
+  ...['attacks', 'queue'].map((name) => `harness/queue/${name}.test.ts`),
   'harness/user-systems/programs.test.ts',
   'harness/judge/hard-history.test.ts',
   'checkers/transactions/isolation/memory.test.ts',

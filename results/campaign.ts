@@ -17,7 +17,7 @@ const share = z
     'expected at most as many violations as runs',
   )
 
-const workerState = z.object({
+export const workerState = z.object({
   id: z.string(),
   name: z.string(),
   schism: z.string().describe('version, with a digest of the code'),

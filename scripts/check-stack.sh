@@ -20,7 +20,7 @@ mapfile -t images < <(docker images --format '{{.Repository}}:{{.Tag}}' | grep -
 bash "$root/scripts/two-hosts.sh" up "${images[@]}" >/dev/null
 docker save "${images[@]}" | docker -H unix:///run/schism-hosts/2.sock load -q >/dev/null
 
-export DOCKER_HOST=unix:///run/schism-hosts/1.sock
+export DOCKER_HOST=unix:///run/schism-hosts/1.sock SCHISM_QUEUE_SECRET=only-for-this-check
 for host in 1 2; do ln -s $host.sock /run/schism-hosts/host$host.sock; done
 DOCKER_SOCKET='/run/schism-hosts/{{.Node.Hostname}}.sock' IMAGE=schism-worker MANAGER=198.19.255.1 PASSWORD=secret \
   docker stack deploy --resolve-image never -c node_modules/schism/examples/campaigns/stack.yml schism

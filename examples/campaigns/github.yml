@@ -1,5 +1,6 @@
 # GitHub: a nightly campaign with four workers. Validated against the schema of workflows, but NOT RUN by us.
 # The secret SCHISM_QUEUE is the address of a Redis that the runners can reach: rediss://:PASSWORD@HOST:PORT.
+# The secret SCHISM_QUEUE_SECRET signs the jobs; "openssl rand -hex 32" makes one.
 name: campaign
 on:
   schedule:
@@ -10,6 +11,7 @@ permissions:
 concurrency: campaign
 env:
   SCHISM_QUEUE: ${{ secrets.SCHISM_QUEUE }}
+  SCHISM_QUEUE_SECRET: ${{ secrets.SCHISM_QUEUE_SECRET }}
 jobs:
   worker:
     runs-on: ubuntu-latest
@@ -24,7 +26,7 @@ jobs:
         with:
           node-version: 20
       - run: npm ci
-      - run: npx schism worker --name runner-${{ matrix.worker }} --once --budget 190m
+      - run: npx schism worker --name runner-${{ matrix.worker }} --allow-code --once --budget 190m
   campaign:
     runs-on: ubuntu-latest
     timeout-minutes: 200

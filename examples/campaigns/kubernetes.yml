@@ -1,5 +1,5 @@
 # Kubernetes: Redis and four workers. Validated against the schemas of Kubernetes, but NOT RUN by us.
-#   kubectl create secret generic schism --from-literal=password=…
+#   kubectl create secret generic schism --from-literal=password=… --from-literal=secret="$SCHISM_QUEUE_SECRET"
 #   kubectl apply -f kubernetes.yml
 apiVersion: v1
 kind: Service
@@ -52,6 +52,8 @@ spec:
       containers:
         - name: worker
           image: YOUR-WORKER-IMAGE
+          # For your own system, add --allow-code.
+          args: [node, node_modules/schism/bin/schism.mjs, worker]
           resources: { requests: { cpu: '2', memory: 4Gi } }
           volumeMounts: [{ name: socket, mountPath: /run/engine }]
           env:
@@ -61,3 +63,5 @@ spec:
               valueFrom: { secretKeyRef: { name: schism, key: password } }
             - name: SCHISM_QUEUE
               value: redis://:$(PASSWORD)@schism-queue:6379
+            - name: SCHISM_QUEUE_SECRET
+              valueFrom: { secretKeyRef: { name: schism, key: secret } }

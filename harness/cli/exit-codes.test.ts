@@ -10,7 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { commandIn } from '../testing/command.ts'
-import { startQueue, startSchism } from '../testing/queue.ts'
+import { queueEnv, startQueue, startSchism } from '../testing/queue.ts'
 
 /** How a run goes. harness/testing/lin-kv-node.mjs describes the modes. */
 interface Way {
@@ -94,7 +94,7 @@ const writeConfig = (way: Way): string => {
 
 /** Ctrl-C needs a process of its own. */
 const execute = async ({ isInterrupted }: Way, args: readonly string[]) => {
-  if (!isInterrupted) return commandIn({ cwd })(...args)
+  if (!isInterrupted) return commandIn({ cwd, env: queueEnv })(...args)
   const { child, awaitText } = startSchism(args, { cwd })
   await awaitText(/\S/)
   await delay(500)
@@ -159,7 +159,7 @@ beforeAll(async () => {
   }
   await git('checkout', 'lose-writes')
   queue = await startQueue()
-  await queue.startWorker('w1', { cwd }, '--jobs', '1')
+  await queue.startWorker('w1', { cwd }, '--jobs', '1', '--allow-code')
 }, 180_000)
 
 afterAll(async () => {

@@ -5,7 +5,7 @@ import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { messageOf } from '../errors.ts'
 import { isLoopback } from '../serve/guard.ts'
 import { serve } from '../serve/server.ts'
-import { type Arguments, defineCommand } from './command.ts'
+import { type Arguments, defineCommand, warn } from './command.ts'
 import {
   checkLimitsOf,
   checkOptions,
@@ -61,7 +61,8 @@ async function serveRuns(
   const changes = args['allow-changes'] ? 'allowed' : 'refused'
   const queue = queueAddressOf(args)
   const board =
-    queue !== undefined && (await (await import('../serve/dashboard.ts')).openDashboard(queue))
+    queue !== undefined &&
+    (await (await import('../serve/dashboard.ts')).openDashboard(queue, warn))
   const served = await serve({
     ...(board && { dashboard: board.answer }),
     ...{ store, host, port, changes },

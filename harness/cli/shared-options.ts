@@ -102,8 +102,8 @@ export const queueOption = {
   queue: {
     type: 'text',
     summary:
-      'Redis of a queue, redis://HOST:PORT, whose workers execute the runs; without an address: $SCHISM_QUEUE, or a ' +
-      'new Redis and a worker here',
+      'Redis of a queue, redis://HOST:PORT, whose workers execute the runs (needs $SCHISM_QUEUE_SECRET); ' +
+      'without an address: $SCHISM_QUEUE, or a new Redis and a worker here',
     mayBeBare: true,
     group: 'execution',
   },

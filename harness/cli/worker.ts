@@ -7,7 +7,8 @@ import { messageOf, UsageError } from '../errors.ts'
 import { removeLeftovers } from '../executor/local.ts'
 import { identifyBuild } from '../queue/inputs.ts'
 import { inspectMachine } from '../queue/open-queue.ts'
-import { awaitRedis, hidePassword } from '../queue/redis.ts'
+import { awaitRedis, checkAddress, hidePassword } from '../queue/redis.ts'
+import { readSigner, SECRET_VARIABLE } from '../queue/signer.ts'
 import { QueueWorker } from '../queue/worker.ts'
 import { backends } from '../run/backends.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
@@ -15,7 +16,16 @@ import { createProgress } from './execution.ts'
 import { budgetOption, jobsOption, timeLimit } from './shared-options.ts'
 
 const options = {
-  queue: { type: 'text', summary: 'Redis of a queue, redis://HOST:PORT', usually: '$SCHISM_QUEUE' },
+  queue: {
+    type: 'text',
+    summary: 'Redis of a queue, redis://HOST:PORT; needs the shared secret in $SCHISM_QUEUE_SECRET',
+    usually: '$SCHISM_QUEUE',
+  },
+  'allow-code': {
+    type: 'flag',
+    summary:
+      'also run your programs, files and images; anyone with the secret can then run any command here',
+  },
   cluster: {
     type: 'text',
     summary: 'kinds of runs to take, separated by commas: sim, docker, vm, programs',
@@ -39,7 +49,7 @@ export const workerCommand = defineCommand({
   options,
   examples: [
     [
-      'worker --queue redis://queue.internal:6379',
+      'worker --queue redis://queue.internal:6379 --allow-code',
       'on each machine, in a checkout of your project',
     ],
     ['worker --queue redis://queue.internal --cluster sim --jobs 4', 'four simulations at a time'],
@@ -54,15 +64,18 @@ async function work(
 ): Promise<readonly Conclusion[]> {
   const address = args.queue ?? process.env.SCHISM_QUEUE
   if (!address) throw new UsageError('expected --queue redis://HOST:PORT')
+  checkAddress(address)
+  const allowsCode = args['allow-code'] ?? false
+  const clusters = parseClusters(splitLists(args.cluster), allowsCode)
+  const signer = readSigner()
+  // Tested programs and compose files get this environment.
+  delete process.env[SECRET_VARIABLE]
   const timeoutMs = args['run-timeout']
   const budgetMs = args.budget
   const signal = budgetMs ? AbortSignal.any([interrupt, AbortSignal.timeout(budgetMs)]) : interrupt
   const progress = createProgress(args)
   const printLine = (line: string): void => progress.printLine(line)
-  const { machine, missing } = await inspectMachine(
-    parseClusters(splitLists(args.cluster)),
-    args.jobs,
-  )
+  const { machine, missing } = await inspectMachine(clusters, args.jobs)
   for (const line of missing) printLine(line)
   // An earlier worker on this machine may have been killed together with its runs.
   await removeLeftovers('docker' in machine.capacity ? 'docker' : 'sim').catch((error: unknown) =>
@@ -74,6 +87,8 @@ async function work(
     ...machine,
     address,
     redis,
+    signer,
+    allowsCode,
     timeoutMs,
     printLine,
     signal,
@@ -94,8 +109,13 @@ async function work(
 
 const kindsOfRuns = clusterNames.filter((name) => name !== 'hosts')
 
-const parseClusters = (words: readonly string[]): readonly ClusterName[] =>
-  (words.length === 0 ? kindsOfRuns : words).map((word) => {
+const parseClusters = (words: readonly string[], allowsCode: boolean): readonly ClusterName[] =>
+  (words.length === 0
+    ? kindsOfRuns.filter((name) => allowsCode || name !== 'programs')
+    : words
+  ).map((word) => {
+    if (word === 'programs' && !allowsCode)
+      throw new UsageError('--cluster programs: expected --allow-code, too')
     const cluster = kindsOfRuns.find((name) => name === word)
     if (cluster !== undefined) return cluster
     throw new UsageError(`--cluster ${word}: expected ${kindsOfRuns.join(', ')}`)

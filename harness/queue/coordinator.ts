@@ -5,8 +5,8 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
+import { QueueEvents } from 'bullmq'
 import type { Redis } from 'ioredis'
-import bullmq from '#vendor/bullmq'
 import type { WorkerState } from '../../results/campaign.ts'
 import { defined } from '../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
@@ -14,7 +14,6 @@ import type { ClusterName } from '../../results/run-parameters.ts'
 import { classifyError } from '../classify-error.ts'
 import { monotonicMs } from '../clock.ts'
 import {
-  describeRun,
   type Executor,
   type ExecutorOptions,
   failedResult,
@@ -25,16 +24,20 @@ import { withReasons } from '../judge/record.ts'
 import { succeeds } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 import { unpackDelivery, writeFiles } from './delivery.ts'
+import { BadEntry, reportOnce } from './entries.ts'
 import type { Inputs } from './inputs.ts'
+import { describeJob, explainFailure, findStoredJob, signJob } from './jobs.ts'
 import {
   type Delivery,
   deliveryKey,
   JOINED,
+  nameJob,
   nameQueue,
   type Presence,
   type Session,
 } from './protocol.ts'
 import {
+  type Channel,
   giveTime,
   hidePassword,
   openQueue,
@@ -44,13 +47,16 @@ import {
   waitingConnection,
   workersIn,
 } from './redis.ts'
+import type { Signer } from './signer.ts'
 import { type Failure, WorkerFailures } from './worker-failures.ts'
 
 export interface CoordinatorOptions extends ExecutorOptions {
   readonly address: string
   readonly redis: Redis
+  readonly signer: Signer
   readonly title: string
   readonly inputs: Inputs
+  readonly needsPermission: boolean
   readonly clusters: readonly ClusterName[]
   /** Shows progress. */
   readonly printLine: (line: string) => void
@@ -90,7 +96,9 @@ export class Coordinator implements Executor {
   private readonly listeners: { close(): Promise<void> }[] = []
   private readonly open = new Map<string, OpenJob>()
   private readonly failures = new WorkerFailures()
+  private readonly channel: Channel
   private jobs = 0
+  private announcements = 0
   private withdrawAtMs = Number.POSITIVE_INFINITY
   /** Subject → the last message about it. */
   private readonly said = new Map<string, string>()
@@ -100,9 +108,14 @@ export class Coordinator implements Executor {
   private readonly ticking: Promise<void>
 
   constructor(private readonly options: CoordinatorOptions) {
+    this.channel = {
+      redis: options.redis,
+      signer: options.signer,
+      report: reportOnce(options.warn),
+    }
     for (const cluster of options.clusters) {
       this.queues.set(cluster, openQueue(options.redis, this.id, cluster))
-      const listener = new bullmq.QueueEvents(nameQueue(this.id, cluster), {
+      const listener = new QueueEvents(nameQueue(this.id, cluster), {
         ...waitingConnection(options.address),
         lastEventId: '0',
       })
@@ -199,11 +212,13 @@ export class Coordinator implements Executor {
 
   private send(asked: Job): Promise<Ended> {
     const job = { ...asked, limits: { ...this.options.limits, ...asked.limits } }
-    return new Promise((settle) => {
-      const open = { job, id: `run-${++this.jobs}`, settle, missing: 0 }
-      this.open.set(open.id, open)
-      void succeeds(this.add(open))
-    })
+    return new Promise((settle) => this.openJob(job, settle))
+  }
+
+  private openJob(job: Job, settle: OpenJob['settle']): void {
+    const open = { job, id: nameJob(++this.jobs), settle, missing: 0 }
+    this.open.set(open.id, open)
+    void succeeds(this.add(open))
   }
 
   /** After this time, takes back the jobs that no worker has begun, and refuses new ones. Replaces an earlier limit. */
@@ -250,19 +265,21 @@ export class Coordinator implements Executor {
 
   /** Redis ignores a job whose id it knows. */
   private add({ id, job }: OpenJob) {
-    const { spec } = job
-    const title = `${spec.system}, seed ${spec.seed}: ${describeRun(spec)}`
+    const queue = this.queues.get(job.spec.cluster)!
     const options = { jobId: id, removeOnComplete: KEPT_JOBS, removeOnFail: KEPT_JOBS }
-    return this.queues.get(spec.cluster)!.add(title, job, options)
+    return queue.add(describeJob(job), signJob(this.options.signer, queue.name, id, job), options)
   }
 
   /** Takes the result of a job out of Redis, if it is there. */
   private async collect(id: string): Promise<void> {
-    const { redis } = this.options
+    const { redis, signer, report } = this.channel
     const key = deliveryKey(this.id, id)
-    const packed = await redis.getBuffer(key)
-    if (packed === null) return
-    this.settle(id, await unpackDelivery(packed))
+    // Unlike GET, this does not fail for a value of another type.
+    const [sealed] = await redis.mgetBuffer(key)
+    if (!sealed) return
+    const delivery = await unpackDelivery(signer, key, sealed)
+    if (delivery instanceof BadEntry) report(delivery)
+    else this.settle(id, delivery)
     await redis.del(key)
   }
 
@@ -276,9 +293,14 @@ export class Coordinator implements Executor {
     open.missing = !isTaken && (state === 'completed' || state === 'unknown') ? open.missing + 1 : 0
     // A worker that has lost its job in a restart of Redis still sends the result.
     if (isTaken) return
-    if (state === 'failed') {
-      const reason = (await queue.getJob(open.id))?.failedReason ?? ''
-      const message = /stalled/.test(reason) ? 'every worker that took the run died' : reason
+    const stored = await findStoredJob(this.channel, queue, open.id)
+    if (stored instanceof BadEntry) {
+      this.channel.report(stored)
+      // The damaged job blocks its id.
+      if (this.isWithdrawing) this.settle(open.id, 'withdrawn')
+      else if (this.open.delete(open.id)) this.openJob(open.job, open.settle)
+    } else if (state === 'failed') {
+      const message = explainFailure(stored?.failedReason)
       this.settle(open.id, {
         result: failedResult(open.job, { code: 'run-lost', message }),
         files: {},
@@ -293,19 +315,30 @@ export class Coordinator implements Executor {
   }
 
   private announce(): Promise<void> {
-    const { redis, title, inputs, clusters, store } = this.options
-    const { id, state } = this
-    const excluded = Object.fromEntries(this.failures.excluded)
-    return sessionsIn(redis).publish({ ...inputs, id, title, clusters, store, state, excluded })
+    const { title, inputs, clusters, store, needsPermission } = this.options
+    return sessionsIn(this.channel).publish({
+      ...inputs,
+      id: this.id,
+      title,
+      clusters,
+      store,
+      needsPermission,
+      state: this.state,
+      excluded: Object.fromEntries(this.failures.excluded),
+      sequence: ++this.announcements,
+      workerClocks: Object.fromEntries(this.workers.map(({ id, clockMs }) => [id, clockMs])),
+      sentJobs: this.jobs,
+      openJobs: [...this.open.keys()],
+    })
   }
 
   private async keepTicking(): Promise<void> {
-    const { redis, warn, clusters } = this.options
+    const { warn, clusters } = this.options
     const { signal } = this.ending
     const tick = async (nth: number): Promise<void> => {
+      this.noteWorkers(await workersIn(this.channel).list())
       await this.announce()
-      if (nth % TICKS_A_SWEEP === 1) await registerQueues(redis, { id: this.id, clusters })
-      this.noteWorkers(await workersIn(redis).list())
+      if (nth % TICKS_A_SWEEP === 1) await registerQueues(this.channel, { id: this.id, clusters })
       if (this.isWithdrawing || nth % TICKS_A_CHECK === 0)
         await Promise.all([...this.open.values()].map((job) => this.check(job)))
     }
@@ -339,7 +372,7 @@ export class Coordinator implements Executor {
 
   private reportWaiting(clusters: readonly ClusterName[]): void {
     if (monotonicMs() - this.connectedMs < PATIENCE_MS) return
-    const start = `npx schism worker --queue ${this.shownAddress}`
+    const start = `npx schism worker --queue ${this.shownAddress}${this.options.needsPermission ? ' --allow-code' : ''}`
     for (const cluster of new Set(clusters))
       if (this.workersFor(cluster).length > 0) this.said.delete(cluster)
       else {

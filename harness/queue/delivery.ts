@@ -6,7 +6,9 @@ import { gunzip, gzip } from 'node:zlib'
 import { attempt, pointLatest } from '../../results/store.ts'
 import { EnvironmentError } from '../errors.ts'
 import type { RunResult } from '../executor/executor.ts'
-import type { Delivery } from './protocol.ts'
+import { BadEntry, parseEntry } from './entries.ts'
+import { type Delivery, deliveryShape } from './protocol.ts'
+import type { Signer } from './signer.ts'
 
 /** Beyond this, the largest files of a run are left out. A string in Node holds at most 512 MB. */
 const MOST_BYTES = 256 * 2 ** 20
@@ -61,12 +63,26 @@ export const writeFiles = (files: Readonly<Record<string, string>>, store: strin
 /** Compressing less than this would take longer than sending it. */
 const SMALL_BYTES = 2 ** 16
 
-export const packDelivery = async (delivery: Delivery): Promise<Buffer> => {
+/** @param key where it will be in Redis */
+export const packDelivery = async (
+  signer: Signer,
+  key: string,
+  delivery: Delivery,
+): Promise<Buffer> => {
   const text = JSON.stringify(delivery)
-  return text.length < SMALL_BYTES ? Buffer.from(text) : promisify(gzip)(text, { level: 1 })
+  const packed = text.length < SMALL_BYTES ? text : await promisify(gzip)(text, { level: 1 })
+  return signer.seal(key, packed)
 }
 
-export const unpackDelivery = async (packed: Buffer): Promise<Delivery> =>
-  JSON.parse(
-    (packed[0] === '{'.charCodeAt(0) ? packed : await promisify(gunzip)(packed)).toString(),
-  ) as Delivery
+/** Checks the signature first, so that a stranger's data is never decompressed. */
+export const unpackDelivery = async (
+  signer: Signer,
+  key: string,
+  sealed: Buffer,
+): Promise<Delivery | BadEntry> => {
+  const packed = signer.unseal(key, sealed)
+  if (packed === undefined) return new BadEntry('result', 'signature')
+  const isPlain = packed[0] === '{'.charCodeAt(0)
+  const text = isPlain ? packed : await promisify(gunzip)(packed).catch(() => '')
+  return parseEntry<Delivery>('result', deliveryShape, text.toString())
+}

@@ -9,7 +9,9 @@ import { backends, usualConcurrency } from '../run/backends.ts'
 import { checkQemu } from '../vm/qemu.ts'
 import { Coordinator, type CoordinatorOptions } from './coordinator.ts'
 import { listUserFiles, readInputs } from './inputs.ts'
+import { needsPermission } from './permission.ts'
 import { connect, startLocalRedis } from './redis.ts'
+import { readSigner, SECRET_VARIABLE, Signer } from './signer.ts'
 import { QueueWorker, type WorkerOptions } from './worker.ts'
 
 /**
@@ -42,7 +44,8 @@ export const inspectMachine = async (wanted: readonly ClusterName[], jobs: numbe
   return { machine, missing }
 }
 
-export interface QueueRequest extends Omit<CoordinatorOptions, 'redis' | 'inputs'> {
+export interface QueueRequest
+  extends Omit<CoordinatorOptions, 'redis' | 'signer' | 'inputs' | 'needsPermission'> {
   /** The systems of the runs. Workers must have the same files. */
   readonly runs: readonly SystemSpec[]
   /** For the worker on this machine, if there is no address. */
@@ -61,6 +64,9 @@ export const withQueue = async <T>(
     throw new UsageError(
       '--queue: cannot be combined with --hosts, because runs would disturb each other',
     )
+  // Without other workers, nobody else needs to know the secret.
+  const isPrivate = request.address === '' && !process.env[SECRET_VARIABLE]
+  const signer = isPrivate ? new Signer(randomBytes(32).toString('hex')) : readSigner()
   const undo: (() => unknown)[] = []
   try {
     const local = request.address === '' && (await startLocalRedis(randomBytes(12).toString('hex')))
@@ -72,16 +78,35 @@ export const withQueue = async <T>(
       const { machine, missing } = await inspectMachine(request.clusters, request.jobs)
       if (missing.length > 0) throw new EnvironmentError(missing[0]!)
       const ending = new AbortController()
-      const more = { address, redis, printLine: () => {}, signal: ending.signal }
+      // The user has started this worker with the very command whose code it runs.
+      const more = {
+        address,
+        redis,
+        signer,
+        allowsCode: true,
+        printLine: () => {},
+        signal: ending.signal,
+      }
       const working = new QueueWorker({ ...machine, ...more }).work()
       undo.push(
         () => working,
         () => ending.abort(),
       )
-      request.printLine(`started a queue; more workers on this machine can join ${address}`)
+      request.printLine(
+        isPrivate
+          ? `started a queue; set ${SECRET_VARIABLE} if more workers are to join it`
+          : `started a queue; more workers on this machine can join ${address}`,
+      )
     }
     const inputs = readInputs(request.runs.flatMap(listUserFiles))
-    const coordinator = new Coordinator({ ...request, address, redis, inputs })
+    const coordinator = new Coordinator({
+      ...request,
+      address,
+      redis,
+      signer,
+      inputs,
+      needsPermission: request.runs.some(needsPermission),
+    })
     undo.push(() => coordinator.close())
     // The order of a matrix depends on the number of workers.
     await coordinator.awaitWorker(request.clusters[0] ?? 'sim', AbortSignal.timeout(GREETING_MS))

@@ -17,7 +17,7 @@ import { execa } from 'execa'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import type { CiRecord } from '../../results/ci/record.ts'
 import { commandIn } from '../testing/command.ts'
-import { startQueue, startSchism } from '../testing/queue.ts'
+import { queueEnv, startQueue, startSchism } from '../testing/queue.ts'
 import { findFreePort } from './redis.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -27,14 +27,14 @@ const makeFolder = (name: string): string => {
   return join(cwd, name)
 }
 const here = { cwd, env: { TMPDIR: makeFolder('tmp') } }
-const SIM = ['--cluster', 'sim', '--jobs', '1']
+const SIM = ['--cluster', 'sim', '--jobs', '1', '--allow-code']
 const queue = await startQueue()
 afterEach(() => queue.stopWorkers())
 afterAll(async () => {
   await queue.stop()
   rmSync(cwd, { recursive: true })
 })
-const schism = commandIn({ cwd })
+const schism = commandIn({ cwd, env: queueEnv })
 const HUNT = ['hunt', 'outbox', '--time-limit', '2', '--json']
 
 test('each run counts once, although a worker is killed and Redis loses everything', async () => {
@@ -67,7 +67,14 @@ test('ci with a queue of its own has the results, the files and the exit code of
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, again: 1 }))
   const play = async (...more: readonly string[]) => {
     rmSync(join(cwd, 'results'), { recursive: true, force: true })
-    const { exitCode, stdout } = await schism('ci', 'ci.json', '--json', '--jobs', '1', ...more)
+    const { exitCode, stdout } = await commandIn({ cwd })(
+      'ci',
+      'ci.json',
+      '--json',
+      '--jobs',
+      '1',
+      ...more,
+    )
     const cases = (JSON.parse(stdout) as CiRecord).cases.map(({ tookMs: _, ...one }) => {
       const folder = join(cwd, 'results/runs/ci', one.run!)
       const files = readdirSync(folder, { recursive: true }).toSorted()
@@ -156,7 +163,7 @@ test('a worker on which every run fails is excluded, and its runs are played els
   for (const folder of [cwd, broken])
     writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
-  const programs = ['--cluster', 'programs']
+  const programs = ['--cluster', 'programs', '--allow-code']
   await queue.startWorker('broken', { ...here, cwd: broken }, ...programs)
   await queue.startWorker('good', here, ...programs)
   const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']

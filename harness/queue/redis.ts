@@ -3,14 +3,24 @@
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
+import { Queue } from 'bullmq'
 import { execa } from 'execa'
 import { Redis } from 'ioredis'
-import bullmq from '#vendor/bullmq'
-import type { ClusterName } from '../../results/run-parameters.ts'
+import type { z } from 'zod'
+import { type ClusterName, clusterNames } from '../../results/run-parameters.ts'
 import { codedMessageOf, EnvironmentError, UsageError } from '../errors.ts'
-import type { Job } from '../executor/executor.ts'
 import { succeeds } from '../promises.ts'
-import { nameQueue, PREFIX, type Presence, type Session } from './protocol.ts'
+import { BadEntry, parseEntry, type ReportBadEntry } from './entries.ts'
+import {
+  ENTRY_MS,
+  nameQueue,
+  PREFIX,
+  type Presence,
+  presenceShape,
+  type Session,
+  sessionShape,
+} from './protocol.ts'
+import type { Signer } from './signer.ts'
 
 const RECONNECT_MS = 500
 /** A server that answers nothing for so long is no Redis. */
@@ -94,37 +104,81 @@ export const waitingConnection = (url: string) => ({
 export const giveTime = (work: Promise<unknown>, ms = 2000): Promise<unknown> =>
   Promise.race([succeeds(work), delay(ms, undefined, { ref: false })])
 
-/** An entry that is not repeated for so long disappears, ms. */
-const ENTRY_MS = 15_000
+/** A connection to a queue, and what it takes to read its entries. */
+export interface Channel {
+  readonly redis: Redis
+  readonly signer: Signer
+  readonly report: ReportBadEntry
+}
+
+/** Runs a command again after removing a value of another type, which would block the key forever. */
+const withRepair = <T>(redis: Redis, key: string, command: () => Promise<T>): Promise<T> =>
+  command().catch(async (error: Error) => {
+    if (!error.message.startsWith('WRONGTYPE')) throw error
+    await redis.del(key)
+    return command()
+  })
 
 /** A list in Redis whose entries disappear when their writers die. */
 class Roster<Entry extends { readonly id: string }> {
-  constructor(
-    private readonly redis: Redis,
-    private readonly key: string,
-  ) {}
+  private readonly key: string
 
-  async publish(entry: Entry): Promise<void> {
-    await this.redis.set(`${this.key}:${entry.id}`, JSON.stringify(entry), 'PX', ENTRY_MS)
-    await this.redis.sadd(this.key, entry.id)
+  constructor(
+    private readonly channel: Channel,
+    private readonly kind: 'session' | 'worker',
+    private readonly shape: z.ZodType,
+  ) {
+    this.key = `${PREFIX}:${kind}s`
   }
 
+  async publish(entry: Entry): Promise<void> {
+    const { redis, signer } = this.channel
+    const key = this.keyOf(entry.id)
+    await redis.set(key, signer.seal(key, JSON.stringify(entry)), 'PX', ENTRY_MS)
+    await withRepair(redis, this.key, () => redis.sadd(this.key, entry.id))
+  }
+
+  /** Leaves out bad entries, but does not remove them: they may belong to a project with another secret. */
   async list(): Promise<readonly Entry[]> {
-    const ids = (await this.redis.smembers(this.key)).toSorted()
-    const texts =
-      ids.length === 0 ? [] : await this.redis.mget(ids.map((id) => `${this.key}:${id}`))
-    const gone = ids.filter((_, nth) => texts[nth] === null)
-    if (gone.length > 0) await this.redis.srem(this.key, gone)
-    return texts.flatMap((text) => (text === null ? [] : [JSON.parse(text) as Entry]))
+    const { redis, report } = this.channel
+    const ids = (await withRepair(redis, this.key, () => redis.smembers(this.key))).toSorted()
+    const values = ids.length === 0 ? [] : await redis.mgetBuffer(ids.map((id) => this.keyOf(id)))
+    const gone = ids.filter((_, nth) => values[nth] === null)
+    if (gone.length > 0) await redis.srem(this.key, gone)
+    return values.flatMap((sealed, nth) => {
+      if (sealed === null) return []
+      const entry = this.read(ids[nth]!, sealed)
+      if (!(entry instanceof BadEntry)) return [entry]
+      report(entry)
+      return []
+    })
+  }
+
+  /** Whether there is any entry with this id, whoever has signed it. */
+  async has(id: string): Promise<boolean> {
+    return (await this.channel.redis.exists(this.keyOf(id))) === 1
   }
 
   async remove(id: string): Promise<void> {
-    await this.redis.multi().del(`${this.key}:${id}`).srem(this.key, id).exec()
+    await this.channel.redis.multi().del(this.keyOf(id)).srem(this.key, id).exec()
+  }
+
+  private read(id: string, sealed: Buffer): Entry | BadEntry {
+    const content = this.channel.signer.unseal(this.keyOf(id), sealed)
+    return content === undefined
+      ? new BadEntry(this.kind, 'signature')
+      : parseEntry<Entry>(this.kind, this.shape, content.toString())
+  }
+
+  private keyOf(id: string): string {
+    return `${this.key}:${id}`
   }
 }
 
-export const sessionsIn = (redis: Redis) => new Roster<Session>(redis, `${PREFIX}:sessions`)
-export const workersIn = (redis: Redis) => new Roster<Presence>(redis, `${PREFIX}:workers`)
+export const sessionsIn = (channel: Channel) =>
+  new Roster<Session>(channel, 'session', sessionShape)
+export const workersIn = (channel: Channel) =>
+  new Roster<Presence>(channel, 'worker', presenceShape)
 
 /** Removes the queues of a session with all their jobs. */
 export const removeQueues = async (
@@ -144,20 +198,25 @@ const QUEUES = `${PREFIX}:queues`
 
 /** Notes the queues of a session that is announced, and removes those that killed commands have left. */
 export const registerQueues = async (
-  redis: Redis,
+  channel: Channel,
   { id, clusters }: Pick<Session, 'id' | 'clusters'>,
 ) => {
-  await redis.hset(QUEUES, id, clusters.join())
-  const all = await redis.hgetall(QUEUES)
-  for (const { id: alive } of await sessionsIn(redis).list()) delete all[alive]
-  for (const [dead, names] of Object.entries(all))
-    await removeQueues(redis, dead, names.split(',').filter(Boolean) as ClusterName[])
+  const { redis } = channel
+  await withRepair(redis, QUEUES, () => redis.hset(QUEUES, id, clusters.join()))
+  for (const [session, names] of Object.entries(await redis.hgetall(QUEUES))) {
+    if (await sessionsIn(channel).has(session)) continue
+    const known = clusterNames.filter((name) => names.split(',').includes(name))
+    // BullMQ refuses some names, and such an entry must not stay forever.
+    await removeQueues(redis, session, known).catch(() => redis.hdel(QUEUES, session))
+  }
 }
 
 /** The queue for one kind of cluster. It shares the connection, and does not close it. */
 export const openQueue = (redis: Redis, session: string, cluster: ClusterName) =>
-  new bullmq.Queue<Job>(nameQueue(session, cluster), {
-    ...{ connection: redis, prefix: PREFIX, skipVersionCheck: true },
+  new Queue<unknown>(nameQueue(session, cluster), {
+    connection: redis,
+    prefix: PREFIX,
+    skipVersionCheck: true,
     streams: { events: { maxLen: 1000 } },
   }).on('error', () => {})
 

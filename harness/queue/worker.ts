@@ -6,15 +6,14 @@ import { randomBytes } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Job as QueuedJob } from 'bullmq'
+import { type Job as QueuedJob, WaitingError, Worker } from 'bullmq'
 import type { Redis } from 'ioredis'
-import bullmq from '#vendor/bullmq'
 import { hasReason, INTERRUPTION } from '../../results/outcome.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import { classifyError } from '../classify-error.ts'
 import { monotonicMs } from '../clock.ts'
 import { cleanTempFolders, withTempFolder } from '../cluster/docker/temp-folder.ts'
-import { Interrupted } from '../errors.ts'
+import { Interrupted, messageOf } from '../errors.ts'
 import { failedResult, type Job } from '../executor/executor.ts'
 import { LocalExecutor } from '../executor/local.ts'
 import { Slots } from '../executor/slots.ts'
@@ -22,7 +21,10 @@ import { DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
 import { succeeds } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 import { collectFiles, packDelivery } from './delivery.ts'
+import { BadEntry, reportOnce } from './entries.ts'
 import { findDifference, identifyBuild, listUserFiles } from './inputs.ts'
+import { describeJob, NO_ROOM, readJob } from './jobs.ts'
+import { NO_PERMISSION, needsPermission } from './permission.ts'
 import {
   type Delivery,
   deliveryKey,
@@ -31,11 +33,23 @@ import {
   type Presence,
   type Session,
 } from './protocol.ts'
-import { giveTime, removeQueues, sessionsIn, waitingConnection, workersIn } from './redis.ts'
+import {
+  type Channel,
+  giveTime,
+  removeQueues,
+  sessionsIn,
+  waitingConnection,
+  workersIn,
+} from './redis.ts'
+import { isFinished, ReplayFilter } from './replays.ts'
+import type { Signer } from './signer.ts'
 
 export interface WorkerOptions extends Pick<Presence, 'capacity' | 'abilities'> {
   readonly address: string
   readonly redis: Redis
+  readonly signer: Signer
+  /** Whether it executes the user's programs, files and images. */
+  readonly allowsCode: boolean
   readonly name?: string | undefined
   /** Replaces the usual deadline of each run, ms. */
   readonly timeoutMs?: number | undefined
@@ -64,8 +78,9 @@ const REST_MS = 60_000
 
 interface Joined {
   session: Session
-  seenMs: number
-  readonly consumers: readonly InstanceType<typeof bullmq.Worker<Job>>[]
+  /** Ticks since the last current entry of the session. Time in which the worker or Redis stands still does not count. */
+  silentTicks: number
+  readonly consumers: readonly Worker<unknown>[]
   /** Its processes load files of the user, which may change before the next session. */
   readonly executor: LocalExecutor
   readonly interrupt: AbortController
@@ -79,6 +94,8 @@ export class QueueWorker {
   readonly name: string
   /** Runs that it has finished. */
   runs = 0
+  private readonly channel: Channel
+  private readonly replays = new ReplayFilter(this.id)
   private readonly slots: Slots
   private readonly cores: number
   private readonly joined = new Map<string, Joined>()
@@ -90,7 +107,7 @@ export class QueueWorker {
   private warm: LocalExecutor | undefined
   /** Holds the files of a run until they are sent. */
   private store = ''
-  private readonly running = new Map<QueuedJob, string>()
+  private readonly running = new Set<Job>()
   private trouble: { readonly says: string; readonly untilMs: number } | undefined
   private hasServed = false
 
@@ -98,6 +115,8 @@ export class QueueWorker {
     this.name = options.name ?? `${hostname()}-${process.pid}`
     this.cores = Math.max(...Object.values(options.capacity))
     this.slots = new Slots(this.cores)
+    const { redis, signer, printLine } = options
+    this.channel = { redis, signer, report: reportOnce(printLine) }
   }
 
   /** Works until the signal aborts. */
@@ -111,7 +130,7 @@ export class QueueWorker {
   }
 
   private async serveSessions(): Promise<void> {
-    const { redis, signal, isOnce, printLine } = this.options
+    const { signal, isOnce, printLine } = this.options
     let wasConnected = true
     while (!signal.aborted && !(isOnce && this.hasServed && this.joined.size === 0)) {
       const isConnected = (await giveTime(this.tick(), 5000)) === true
@@ -121,29 +140,28 @@ export class QueueWorker {
             ? 'the queue is back'
             : 'the queue does not answer or refuses commands; waiting for it',
         )
-      if (!isConnected) for (const one of this.joined.values()) one.seenMs = monotonicMs()
+      if (!isConnected) for (const one of this.joined.values()) one.silentTicks = 0
       wasConnected = isConnected
       await succeeds(delay(TICK_MS, undefined, { signal }))
     }
     for (const one of [...this.joined.values()]) this.leave(one, 'to others')
     await Promise.all(this.leaving.values())
     await this.warm?.close()
-    await giveTime(workersIn(redis).remove(this.id))
+    await giveTime(workersIn(this.channel).remove(this.id))
   }
 
   private async tick(): Promise<void> {
-    const { redis, signal } = this.options
-    const sessions = await sessionsIn(redis).list()
-    if (signal.aborted) return
+    const sessions = this.replays.keepCurrent(await sessionsIn(this.channel).list())
+    if (this.options.signal.aborted) return
     this.checkDisk()
     for (const session of sessions) this.follow(session)
     for (const one of [...this.joined.values()])
-      if (one.session.state === 'ended' || monotonicMs() - one.seenMs > RETURN_MS)
+      if (one.session.state === 'ended' || one.silentTicks++ * TICK_MS > RETURN_MS)
         this.leave(one, 'for good')
       else if (this.trouble || this.id in one.session.excluded) this.leave(one, 'to others')
     for (const id of this.refused.keys())
       if (sessions.every((session) => session.id !== id)) this.refused.delete(id)
-    await workersIn(redis).publish(this.describe())
+    await workersIn(this.channel).publish(this.describe())
   }
 
   private describe(): Presence {
@@ -153,7 +171,8 @@ export class QueueWorker {
     const joined = [...this.joined.keys()].map((session) => [session, JOINED] as const)
     return {
       ...{ id, name, runs, capacity, abilities, schism: identifyBuild() },
-      running: [...this.running.values()],
+      running: [...this.running].map(describeJob),
+      clockMs: monotonicMs(),
       sessions: Object.fromEntries([...refused, ...joined]),
       jobs: [...this.taken],
       ...(this.trouble && { trouble: this.trouble.says }),
@@ -183,7 +202,7 @@ export class QueueWorker {
     const known = this.joined.get(session.id)
     if (known !== undefined) {
       if (session.state === 'stopping') known.interrupt.abort(new Interrupted())
-      Object.assign(known, { session, seenMs: monotonicMs() })
+      Object.assign(known, { session, silentTicks: 0 })
       return
     }
     const { capacity, printLine } = this.options
@@ -192,11 +211,7 @@ export class QueueWorker {
       monotonicMs() - (earlier?.atMs ?? -Infinity) < REFUSAL_MS || this.leaving.has(session.id)
     if (isKnown || session.state !== 'running' || this.trouble !== undefined) return
     const clusters = session.clusters.filter((cluster) => cluster in capacity)
-    const wanted = session.clusters.map((cluster) => backends[cluster].label).join(' or ')
-    const refusal =
-      clusters.length === 0
-        ? `it cannot run ${wanted}`
-        : (session.excluded[this.id] ?? findDifference(session))
+    const refusal = this.findObstacle(session, clusters)
     if (refusal === undefined) {
       this.refused.delete(session.id)
       this.join(session, clusters)
@@ -208,10 +223,21 @@ export class QueueWorker {
       printLine(`this worker takes no runs of ${session.title}: ${refusal}`)
   }
 
+  private findObstacle(session: Session, clusters: readonly ClusterName[]): string | undefined {
+    if (session.needsPermission && !this.options.allowsCode) return NO_PERMISSION
+    if (clusters.length === 0)
+      return `it cannot run ${session.clusters.map((cluster) => backends[cluster].label).join(' or ')}`
+    try {
+      return session.excluded[this.id] ?? findDifference(session)
+    } catch (error) {
+      return `it cannot compare its files: ${messageOf(error)}`
+    }
+  }
+
   private join(session: Session, clusters: readonly ClusterName[]): void {
     const { address, capacity } = this.options
     const consumers = clusters.map((cluster) =>
-      new bullmq.Worker<Job>(
+      new Worker<unknown>(
         nameQueue(session.id, cluster),
         (job, token) => {
           const count = Math.floor(this.cores / capacity[cluster]!)
@@ -236,7 +262,7 @@ export class QueueWorker {
     const one: Joined = {
       session,
       consumers,
-      seenMs: monotonicMs(),
+      silentTicks: 0,
       isLeaving: false,
       executor: this.createExecutor(),
       interrupt: new AbortController(),
@@ -274,15 +300,21 @@ export class QueueWorker {
 
   private async handleJob(
     one: Joined,
-    queued: QueuedJob<Job>,
+    queued: QueuedJob<unknown>,
     token: string | undefined,
   ): Promise<string> {
+    const job = readJob(this.options.signer, queued.queueName, queued.id!, queued.data)
+    if (job instanceof BadEntry) {
+      this.channel.report(job)
+      return job.message
+    }
+    if (isFinished(one.session, queued.id!)) return 'ignored: the command no longer waits for it'
     const canStart = !one.isLeaving && !this.trouble
     const isWanted = one.session.state === 'running'
     const delivery = !isWanted
-      ? { result: failedResult(queued.data, INTERRUPTION), files: {} }
+      ? { result: failedResult(job, INTERRUPTION), files: {} }
       : canStart
-        ? await this.execute(one, queued)
+        ? await this.execute(one, job, queued)
         : undefined
     const verdict = delivery?.result.verdict
     const isFull = verdict?.outcome === 'error' && hasReason(verdict, 'disk-full')
@@ -291,8 +323,10 @@ export class QueueWorker {
       // Without a pause, this worker would take the job again at once.
       if (!one.isLeaving) await delay(TICK_MS)
       await queued.moveToWait(token)
-      throw new bullmq.WaitingError()
+      throw new WaitingError()
     }
+    if (verdict?.outcome === 'error')
+      this.options.printLine(`${describeJob(job)}: ${verdict.reasons[0]!.message}`)
     await this.deliver(one, queued, delivery)
     this.runs++
     return `executed by ${this.name}`
@@ -300,34 +334,31 @@ export class QueueWorker {
 
   /** Stores the result of a job. Waits for a Redis that is down, but not for one that is full. */
   private async deliver(one: Joined, queued: QueuedJob, delivery: Delivery): Promise<void> {
-    const { redis, printLine } = this.options
-    const { outcome, reasons } = delivery.result.verdict
-    if (outcome === 'error') printLine(`${queued.name}: ${reasons[0]!.message}`)
-    const packed = await packDelivery({ ...delivery, worker: this.id })
+    const { redis, signer } = this.options
     const key = deliveryKey(one.session.id, queued.id!)
+    const packed = await packDelivery(signer, key, { ...delivery, worker: this.id })
     for (let refusals = 0; !one.isLeaving; await delay(TICK_MS)) {
       const error = await redis.set(key, packed, 'EX', DELIVERY_S).catch((error: Error) => error)
       if (error === 'OK') return
-      if (!error.message.startsWith('OOM') || ++refusals < MOST_REFUSALS) continue
-      throw new Error(
-        `Redis has no room for a result of ${packed.length} bytes: raise its maxmemory`,
-      )
+      if (error.message.startsWith('OOM') && ++refusals >= MOST_REFUSALS) throw new Error(NO_ROOM)
     }
   }
 
-  private async execute(one: Joined, queued: QueuedJob<Job>): Promise<Delivery> {
-    const job = queued.data
+  private async execute(one: Joined, job: Job, queued: QueuedJob): Promise<Delivery> {
+    // The session has said whether it needs the permission, but only the job shows what will run.
+    if (!this.options.allowsCode && (needsPermission(job.spec) || job.commit !== undefined))
+      return { result: failedResult(job, { code: 'usage', message: NO_PERMISSION }), files: {} }
     const { isInMemory } = backends[job.spec.cluster]
-    this.running.set(queued, queued.name)
+    this.running.add(job)
     if (!isInMemory) {
-      this.options.printLine(`starts ${queued.name}`)
+      this.options.printLine(`starts ${describeJob(job)}`)
       void succeeds(queued.updateProgress({ worker: this.name }))
     }
     this.warm ??= this.createExecutor()
     const executor =
       isInMemory && !job.commit && listUserFiles(job.spec).length === 0 ? this.warm : one.executor
     const result = await executor.run(job, one.interrupt.signal)
-    this.running.delete(queued)
+    this.running.delete(job)
     try {
       return collectFiles(result, this.store, one.session.store)
     } catch (error) {

@@ -1,14 +1,14 @@
 /** BullMQ's own dashboard, Bull Board, for the queues of all sessions that run. It is read-only. */
 
 import type { RequestListener } from 'node:http'
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
-import board from '#vendor/bull-board'
-import adapter from '#vendor/bull-board-adapter'
-import express from '#vendor/bull-board-express'
+import { createBullBoard } from '@bull-board/api'
+import { BullMQAdapter } from '@bull-board/api/bullMQAdapter'
+import { ExpressAdapter } from '@bull-board/express'
 import { succeeds } from '../promises.ts'
+import { reportOnce } from '../queue/entries.ts'
 import { nameQueue } from '../queue/protocol.ts'
 import { connect, openQueue, sessionsIn } from '../queue/redis.ts'
+import { readSigner } from '../queue/signer.ts'
 import { backends } from '../run/backends.ts'
 
 const PATH = '/queue'
@@ -18,17 +18,19 @@ const POLICY =
   "default-src 'self' data:; style-src 'self' 'unsafe-inline'; script-src 'self' 'unsafe-inline'; frame-ancestors 'none'"
 
 /** @throws UsageError, EnvironmentError if there is no Redis at the address */
-export const openDashboard = async (address: string) => {
+export const openDashboard = async (address: string, warn: (line: string) => void) => {
+  const signer = readSigner()
   const redis = await connect(address)
-  const serverAdapter = new express.ExpressAdapter().setBasePath(PATH)
-  const vendor = dirname(createRequire(import.meta.url).resolve('#vendor/bull-board'))
-  const { addQueue, removeQueue } = board.createBullBoard({
-    ...{ queues: [], serverAdapter },
-    options: { uiBasePath: join(vendor, 'ui'), uiConfig: { boardTitle: 'schism' } },
+  const channel = { redis, signer, report: reportOnce(warn) }
+  const serverAdapter = new ExpressAdapter().setBasePath(PATH)
+  const { addQueue, removeQueue } = createBullBoard({
+    queues: [],
+    serverAdapter,
+    options: { uiConfig: { boardTitle: 'schism' } },
   })
   const shown = new Map<string, ReturnType<typeof openQueue>>()
   const followSessions = async (): Promise<void> => {
-    const sessions = (await sessionsIn(redis).list()).filter(({ state }) => state !== 'ended')
+    const sessions = (await sessionsIn(channel).list()).filter(({ state }) => state !== 'ended')
     const current = new Set<string>()
     for (const { id, title, clusters } of sessions)
       for (const cluster of clusters) {
@@ -37,7 +39,7 @@ export const openDashboard = async (address: string) => {
         if (shown.has(name)) continue
         shown.set(name, openQueue(redis, id, cluster))
         const displayName = `${title}: ${backends[cluster].label}`
-        addQueue(new adapter.BullMQAdapter(shown.get(name)!, { readOnlyMode: true, displayName }))
+        addQueue(new BullMQAdapter(shown.get(name)!, { readOnlyMode: true, displayName }))
       }
     for (const [name, queue] of shown)
       if (!current.has(name)) {

@@ -7,6 +7,9 @@ import { pathInPackage } from '../version.ts'
 
 const SCHISM = join(process.cwd(), pathInPackage('bin/schism.mjs'))
 
+/** What a command needs to work with the workers of `startQueue`. */
+export const queueEnv = { SCHISM_QUEUE_SECRET: 'shared by the tests of the queue' }
+
 export interface Place {
   readonly cwd: string
   readonly env?: Readonly<Record<string, string>>
@@ -18,7 +21,7 @@ export interface Place {
 export const startSchism = (args: readonly string[], { cwd, env, bin = SCHISM }: Place) => {
   const child = execa('node', [bin, ...args], {
     cwd,
-    env: { NO_COLOR: '1', ...env },
+    env: { NO_COLOR: '1', ...queueEnv, ...env },
     reject: false,
   })
   let printed = ''

@@ -88,6 +88,23 @@ const ensureBundle = async (text: string, waiting: Waiting): Promise<string> => 
   return ensureBundle(text, waiting)
 }
 
+const EMPTY = '\0empty'
+
+/** Puts dockerode into the bundle, but not its SSH and gRPC: the machine uses neither, and would take seconds to load them. */
+const dockerClient: Plugin = {
+  name: 'dockerode',
+  resolveId: {
+    filter: { id: /^(ssh2|protobufjs|@grpc\/.*)$/ },
+    handler: (_, from) => (/\/node_modules\/docker(ode|-modem)\//.test(from ?? '') ? EMPTY : null),
+  },
+  load: { filter: { id: new RegExp(`^${EMPTY}$`) }, handler: () => 'module.exports = {}' },
+  transform: {
+    filter: { id: /\/cluster\/docker\/engine\.[jt]s$/ },
+    // The bundler follows only the global `require`.
+    handler: (code) => code.replace(/^const require = .*$/m, ''),
+  },
+}
+
 const bundleGuest = async (text: string) => {
   const { rolldown } = await import('rolldown')
   const plugin: Plugin = {
@@ -119,7 +136,7 @@ const bundleGuest = async (text: string) => {
       platform: 'node',
       // Never loaded in the machine, or optional.
       external: ['rolldown', 'cpu-features', 'pg-native', /\.node$/],
-      plugins: [plugin],
+      plugins: [dockerClient, plugin],
       transform: { define: { __dirname: "'/schism'" } },
       logLevel: 'silent',
     })

@@ -127,6 +127,10 @@ test('the package pins all code that runs in the machine, so that two installati
     (name) => Object.keys(readPackage(`node_modules/${name}`).dependencies ?? {}).length > 0,
   )
   const onlyOnHost = [
+    '@bull-board/api',
+    '@bull-board/express',
+    '@grpc/grpc-js',
+    'bullmq',
     'fast-check',
     'fast-xml-parser',
     'rolldown',

@@ -2,7 +2,8 @@
  * The connection to the Docker engine. Its errors become an EnvironmentError with one line: what was tried, and why it
  * failed.
  */
-import Docker from '#vendor/dockerode'
+import { createRequire } from 'node:module'
+import type Docker from 'dockerode'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import { pathInPackage } from '../../version.ts'
 
@@ -17,10 +18,17 @@ export interface EngineInfo {
   readonly cgroup: string
 }
 
-/** A client of the engine that DOCKER_HOST names, or of the default socket. Connects at the first call. */
-export const openEngine = (): Engine => {
+const require = createRequire(import.meta.url)
+
+/**
+ * A client of an engine. Connects at the first call.
+ * @param address absent: the engine that DOCKER_HOST names, or the default socket
+ */
+export const openEngine = (address?: Docker.DockerOptions): Engine => {
+  // dockerode loads SSH and gRPC, which takes longer than many commands that need no engine take in all.
+  const Client: typeof Docker = require('dockerode')
   try {
-    return new Docker()
+    return new Client(address)
   } catch (error) {
     throw new EnvironmentError(messageOf(error))
   }

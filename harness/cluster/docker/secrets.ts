@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
-import grpc from '#vendor/grpc'
+import { Server, ServerCredentials, status } from '@grpc/grpc-js'
 import { attempt, type Engine } from './engine.ts'
 import { readFields } from './protobuf.ts'
 
@@ -20,7 +20,7 @@ export const offerSecrets = async (
 ): Promise<Session> => {
   const id = randomUUID()
   const socket = await attempt('open a session with BuildKit', () => dial(engine, id))
-  const server = new grpc.Server()
+  const server = new Server()
   server.addService(
     {
       GetSecret: methodOf('/moby.buildkit.secrets.v1.Secrets/GetSecret'),
@@ -32,13 +32,13 @@ export const offerSecrets = async (
         const name = String(readFields(request)[0]?.bytes)
         const secret = secrets[name]
         if (secret === undefined)
-          answer({ code: grpc.status.NOT_FOUND, details: `secret ${name} not found` })
+          answer({ code: status.NOT_FOUND, details: `secret ${name} not found` })
         else answer(null, asField(Buffer.from(secret)))
       },
       Check: (_: unknown, answer: Answer) => answer(null, serving),
     },
   )
-  server.createConnectionInjector(grpc.ServerCredentials.createInsecure()).injectConnection(socket)
+  server.createConnectionInjector(ServerCredentials.createInsecure()).injectConnection(socket)
   return {
     id,
     close: () => {

@@ -4,13 +4,12 @@
  * agent, which applies the faults of its nodes.
  */
 import { randomBytes } from 'node:crypto'
-import Docker from '#vendor/dockerode'
 import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
 import type { Agent } from './agent.ts'
 import { imageId } from './base-image.ts'
 import type { PreparedImage } from './build.ts'
 import { ownController } from './controller.ts'
-import { attempt, type Engine } from './engine.ts'
+import { attempt, type Engine, openEngine } from './engine.ts'
 import type { Labels } from './labels.ts'
 import type { Addresses, Subnet } from './subnet.ts'
 
@@ -29,7 +28,7 @@ export const openOtherEngines = (): readonly OtherEngine[] =>
         /^(?:unix:\/\/(\/.+)|tcp:\/\/(.+):(\d+))$/.exec(address) ?? []
       if ((socketPath ?? host) === undefined)
         throw new UsageError(`SCHISM_ENGINES: ${address}: expected unix:///PATH or tcp://HOST:PORT`)
-      return { address, engine: new Docker(socketPath ? { socketPath } : { host, port }) }
+      return { address, engine: openEngine(socketPath ? { socketPath } : { host, port }) }
     })
 
 interface SwarmInfo {

@@ -1,0 +1,58 @@
+/** Jobs as BullMQ stores them. Only their data is signed: their names and states may come from a stranger. */
+import type { Queue } from 'bullmq'
+import { z } from 'zod'
+import { describeRun, type Job } from '../executor/executor.ts'
+import { BadEntry, parseEntry } from './entries.ts'
+import { jobKey, jobShape } from './protocol.ts'
+import type { Channel } from './redis.ts'
+import type { Signer } from './signer.ts'
+
+export const describeJob = ({ spec }: Job): string =>
+  `${spec.system}, seed ${spec.seed}: ${describeRun(spec)}`
+
+/** The data of a job in BullMQ. The job stays an object, so that the dashboard can show it. */
+const signedJob = z.object({ job: z.looseObject({}), signature: z.string() })
+
+export const signJob = (signer: Signer, queue: string, id: string, job: Job) => ({
+  job,
+  signature: signer.sign(jobKey(queue, id), JSON.stringify(job)),
+})
+
+export const readJob = (
+  signer: Signer,
+  queue: string,
+  id: string,
+  data: unknown,
+): Job | BadEntry => {
+  try {
+    const { job, signature } = signedJob.parse(data)
+    const text = JSON.stringify(job)
+    if (signer.verify(jobKey(queue, id), text, Buffer.from(signature)))
+      return parseEntry<Job>('job', jobShape, text)
+  } catch {
+    // The data has no signature, or is nested too deeply to be written as text.
+  }
+  return new BadEntry('job', 'signature')
+}
+
+/** The coordinator's look at one of its own jobs. @returns undefined if Redis does not have it */
+export const findStoredJob = async ({ signer }: Channel, queue: Queue<unknown>, id: string) => {
+  try {
+    const stored = await queue.getJob(id)
+    const job = stored && readJob(signer, queue.name, id, stored.data)
+    return job instanceof BadEntry ? job : stored
+  } catch (error) {
+    // BullMQ could not parse the job, or its key holds another type. All other errors are those of the connection.
+    const isDamaged = error instanceof SyntaxError || error instanceof TypeError
+    if (isDamaged || String(error).includes('WRONGTYPE')) return new BadEntry('job', 'signature')
+    throw error
+  }
+}
+
+export const NO_ROOM = 'Redis has no room for the result of the run: raise its maxmemory'
+
+/** Why BullMQ has given a job up. The stored reason has no signature, so it only chooses among our own messages. */
+export const explainFailure = (reason = ''): string => {
+  if (reason.includes('stalled')) return 'every worker that took the run died'
+  return reason === NO_ROOM ? NO_ROOM : 'the queue has marked the run as failed'
+}

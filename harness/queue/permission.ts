@@ -1,0 +1,15 @@
+/** Decides which runs need `schism worker --allow-code`: all that execute anything but schism's own systems and workloads. */
+import type { RunSpec, SystemSpec } from '../../results/run.ts'
+import { looksLikeFile } from '../judge/user-file.ts'
+
+export const NO_PERMISSION =
+  'it may not run your programs, files or images; start it with --allow-code'
+
+/** Its plans send any statement to a server, and some statements start programs. */
+const RAW_WORKLOAD = 'commands'
+
+export const needsPermission = (spec: SystemSpec & Partial<RunSpec>): boolean =>
+  // Without `userSystem`, the name of the system may be the path of a file, too.
+  looksLikeFile(spec.system) ||
+  spec.workload === RAW_WORKLOAD ||
+  [spec.userSystem, spec.workloadFile, spec.image].some((field) => field !== undefined)

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import { ENTRY_MS, type Session } from './protocol.ts'
+import { ReplayFilter } from './replays.ts'
+
+const entry = (sequence: number, clockMs: number, state: Session['state'] = 'running') =>
+  ({ id: 's', sequence, state, workerClocks: { w: clockMs } }) as unknown as Session
+
+test('a copy of a session is worthless for a new worker, and after a while for the same one', () => {
+  const copy = entry(1, 100)
+  expect(new ReplayFilter('w').keepCurrent([copy], 200)).toEqual([copy])
+  expect(new ReplayFilter('w').keepCurrent([copy], 100 + ENTRY_MS)).toEqual([])
+  expect(new ReplayFilter('new').keepCurrent([copy], 200)).toEqual([])
+})
+
+test('an earlier entry never brings an ended session back', () => {
+  const filter = new ReplayFilter('w')
+  const [running, ended] = [entry(1, 100), entry(2, 100, 'ended')]
+  expect(filter.keepCurrent([ended], 200)).toEqual([ended])
+  for (let nowMs = 200; nowMs < 3 * ENTRY_MS; nowMs += 500)
+    expect(filter.keepCurrent([running], nowMs)).toEqual([])
+})
