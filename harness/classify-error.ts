@@ -3,6 +3,7 @@ import { FormatError } from '../results/formats/format-error.ts'
 import type { Reason, ReasonCode } from '../results/outcome.ts'
 import { DiskError, StoreError } from '../results/store.ts'
 import { EnvironmentError, Interrupted, messageOf, UsageError } from './errors.ts'
+import { cleanText } from './foreign-text.ts'
 
 /**
  * The reason that a thrown value stands for.
@@ -10,7 +11,7 @@ import { EnvironmentError, Interrupted, messageOf, UsageError } from './errors.t
  */
 export const classifyError = (error: unknown, otherwise: ReasonCode = 'bug'): Reason => ({
   code: findReasonCode(error) ?? otherwise,
-  message: messageOf(error),
+  message: cleanText(messageOf(error)),
 })
 
 /** Errors of the file system that only a path from the user can cause. */

@@ -20,6 +20,7 @@ import { COMPLETE } from './cli/completion.ts'
 import { replaceMaelstromOptions } from './cli/maelstrom-options.ts'
 import { createParser } from './cli/parser.ts'
 import { Interrupted } from './errors.ts'
+import { addPasswordsIn, addSecretVariables } from './secrets.ts'
 
 /**
  * Runs a command, prints its output, and returns the exit code of the process. Never throws. @param giveUp ends the
@@ -45,6 +46,11 @@ const carryOut = async (
 ): Promise<readonly Conclusion[]> => {
   const force = colours(argv, process.env)
   if (force !== undefined) process.env.FORCE_COLOR = force
+  addSecretVariables(process.env)
+  for (const word of argv) addPasswordsIn(word)
+  // Loaded only now, because chalk reads FORCE_COLOR when it is loaded.
+  const { guardOutput } = await import('./output-guard.ts')
+  guardOutput()
   if (argv[0] === COMPLETE) {
     for (const word of await completeWords(argv.slice(1))) console.log(word)
     return [VALID]

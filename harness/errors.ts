@@ -1,5 +1,6 @@
 /** Errors with a defined meaning. `classify-error.ts` says which reason each of them stands for. */
 import type { InfrastructureCode } from '../results/outcome.ts'
+import { maskSecrets } from './secrets.ts'
 
 /** Thrown by a client if the operation certainly did not happen and never will. Completes it as `fail`. */
 export class DefiniteError extends Error {
@@ -34,12 +35,14 @@ const QUOTED_ANSWER = 160
 
 const quoteAnswer = (answer: unknown): string => {
   // JSON would write null for NaN, and throw for a BigInt.
-  const text =
+  const json =
     JSON.stringify(answer, (_, value) =>
       typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))
         ? String(value)
         : value,
     ) ?? 'nothing'
+  // Half of a secret could not be masked later.
+  const text = maskSecrets(json)
   const half = QUOTED_ANSWER / 2
   return text.length <= QUOTED_ANSWER ? text : `${text.slice(0, half)}…${text.slice(-half)}`
 }

@@ -16,9 +16,9 @@ export const runSpec = z.object({
   system: z.string().describe('name in "schism list"; for your own system, its name in results'),
   userSystem: userSystem.exactOptional().describe('your own system'),
   variables: z
-    .record(z.string(), z.string())
+    .record(z.string(), z.string().nullable())
     .exactOptional()
-    .describe('environment variables that its compose file uses'),
+    .describe('environment variables that its compose file uses; null: the value may be secret'),
   ...parameterValues.shape,
   cluster: z.enum(clusterNames),
   workload: z.string(),

@@ -1,7 +1,10 @@
 /** Creates the cases of a configuration entry: one run for each combination of its values. */
+
+import type { RunRecord } from '../../results/run.ts'
 import { entryName, parameterNames, type RunParameters } from '../../results/run-parameters.ts'
 import { planRun } from '../run/plan.ts'
 import { makeRequest, type RunRequest, readFinding } from '../run/request.ts'
+import { hasReference } from '../secret-references.ts'
 import type { ResolvedSystem } from '../user-systems/resolve.ts'
 import { type Case, type CaseContext, chooseCaseCluster, describeFaults } from './case.ts'
 import type { Entry } from './config.ts'
@@ -33,7 +36,12 @@ export const makeEntryCases = async (
       for (const seed of listSeeds(entry, first.seed)) {
         const request = { ...first, seed }
         const run = planRun(request, system.catalog)
-        cases.push({ name: nameCase(request, entry), place, run, faults: describeFaults(request) })
+        cases.push({
+          name: nameCase(request, entry, run),
+          place,
+          run,
+          faults: describeFaults(request),
+        })
       }
     }
   return cases
@@ -54,7 +62,7 @@ const listSeeds = ({ seeds = 1 }: Entry, first: number): readonly number[] =>
   typeof seeds === 'number' ? Array.from({ length: seeds }, (_, nth) => first + nth) : seeds
 
 /** Names a case by the parameters in which the cases of its entry differ. */
-const nameCase = (request: RunRequest, entry: Entry): string => {
+const nameCase = (request: RunRequest, entry: Entry, run: RunRecord): string => {
   const { system, workload, nodes, template, planFile, faults = [], seed } = request
   const named = ['workload', 'template', 'faults', 'cluster', 'nodes', 'expect', 'seed']
   const listed = parameterNames.flatMap((name) => {
@@ -67,7 +75,11 @@ const nameCase = (request: RunRequest, entry: Entry): string => {
     planFile ?? template ?? (faults.join(',') || 'no faults'),
     entry.nodes === undefined ? '' : `${nodes} nodes`,
     ...listed,
-    ...Object.entries(entry.options ?? {}).map(([name, value]) => `${name}=${value}`),
+    // The run has references instead of secrets.
+    ...Object.entries(entry.options ?? {}).map(
+      ([name, value]) =>
+        `${name}=${hasReference(run.options[name] ?? '') ? run.options[name] : value}`,
+    ),
     entry.cluster === undefined ? '' : request.cluster,
     `seed ${seed}`,
   ]

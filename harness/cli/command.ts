@@ -16,6 +16,7 @@ import {
   runParameters,
 } from '../../results/run-parameters.ts'
 import { UsageError } from '../errors.ts'
+import { cleanText } from '../foreign-text.ts'
 
 /** The headings under which `--help` lists options, in their order. */
 export const optionGroups = {
@@ -207,4 +208,4 @@ export const printJson = (document: object): void =>
   console.log(JSON.stringify({ version: 1, ...document }, null, 2))
 
 /** Prints a line that the user must see, also with `--quiet` or `--json`. */
-export const warn = (line: string): void => console.error(`schism: ${line}`)
+export const warn = (line: string): void => console.error(`schism: ${cleanText(line)}`)

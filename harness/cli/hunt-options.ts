@@ -14,6 +14,7 @@ import type { Violation } from '../minimize/violation.ts'
 import { backends } from '../run/backends.ts'
 import { nameWorkload } from '../run/plan.ts'
 import { nameSchedule } from '../run/request.ts'
+import { hideOptions } from '../run/secret-options.ts'
 import { chooseCluster, type ResolvedSystem } from '../user-systems/resolve.ts'
 import type { Arguments } from './command.ts'
 import { createProgress, type Execution, executionOptions, withExecution } from './execution.ts'
@@ -147,7 +148,7 @@ const parseHunt = async (args: HuntArguments, found: ResolvedSystem): Promise<Hu
       workloadFile: found.catalog.workloads.get(name ?? '')?.file,
     }),
     cluster,
-    options: plugInOptionsOf(args),
+    options: hideOptions({ ...found.spec, options: plugInOptionsOf(args) }, found.system).options,
   }
 }
 

@@ -7,6 +7,7 @@ import { maelstromTypes, ReferenceNode } from '../cluster/processes/reference-no
 import { decodeMessage } from '../cluster/processes/wire.ts'
 import { UsageError } from '../errors.ts'
 import { parseOptions } from '../options.ts'
+import { writeUnguarded } from '../output-guard.ts'
 import { type Arguments, defineCommand } from './command.ts'
 import { plugInOptions, plugInOptionsOf } from './shared-options.ts'
 
@@ -55,7 +56,7 @@ async function serve(
   const node = new ReferenceNode({
     ...{ system, dataType: maelstromTypes[workload]!, folder: process.env.SCHISM_DATA },
     options: parseOptions(system.options, plugInOptionsOf(args)),
-    print: (message) => process.stdout.write(`${JSON.stringify(message)}\n`),
+    print: (message) => writeUnguarded(process.stdout, `${JSON.stringify(message)}\n`),
   })
   try {
     for await (const line of createInterface({ input: process.stdin, signal })) {

@@ -33,8 +33,8 @@ describe('a file of variables', () => {
   })
 
   test.each([
-    ['A=1\nB="open', /^line 2: .*the quote is not closed/],
-    ['A=1\n\n?=2', /^line 3: expected NAME=value, found "\?=2"/],
+    ['A=1\nB="open', /^line 2: the quote is not closed$/],
+    ['A=1\n\n?=2', /^line 3: expected NAME=value, found "\?=…"/],
     [`A=\${B:?needed}`, /^line 1: variable B is not set: needed/],
   ])('%j is refused', (text, message) => {
     expect(() => read(text)).toThrow(message)

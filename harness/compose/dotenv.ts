@@ -68,7 +68,7 @@ const readValue = (
     return [line.length, fill(line.split(' #', 1)[0]!.trimEnd())]
   }
   const [whole, inner] = (quote === '"' ? doubleQuoted : singleQuoted).exec(text) ?? []
-  if (whole === undefined) throw new Error(`${quoted(text)}: the quote is not closed`)
+  if (whole === undefined) throw new Error('the quote is not closed')
   return [whole.length, quote === '"' ? fill(unescaped(inner!)) : inner!.replaceAll(`\\'`, `'`)]
 }
 
@@ -86,4 +86,6 @@ const unescaped = (text: string): string =>
     letter === undefined ? String.fromCharCode(Number.parseInt(octal!, 8)) : escapes[letter]!,
   )
 
-const quoted = (text: string): string => JSON.stringify(text.split('\n', 1)[0])
+/** The start of a line, without a value, which may be secret. */
+const quoted = (text: string): string =>
+  JSON.stringify(text.split('\n', 1)[0]!.replace(/([=:]).+/, '$1…'))

@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { ownValue } from '../../checkers/core/maps.ts'
 import { messageOf, UsageError } from '../errors.ts'
+import { addSecretVariables } from '../secrets.ts'
 import { readVariables, type Values } from './dotenv.ts'
 
 type Shell = Readonly<Record<string, string | undefined>>
@@ -57,6 +58,7 @@ export class Environment {
         throw new UsageError(`${path}: ${messageOf(error)}`)
       }
     }
+    addSecretVariables(found)
     return found
   }
 }

@@ -5,6 +5,7 @@ import type { z } from 'zod'
 import { ownValue } from '../../checkers/core/maps.ts'
 import type { UsageError } from '../errors.ts'
 import { findBestIssue } from '../schedule/check.ts'
+import { addPasswordsIn, addSecretVariables } from '../secrets.ts'
 import type { ComposeDocument, Path } from './document.ts'
 import { readRaw, readVariables, type Values } from './dotenv.ts'
 import { Environment } from './environment.ts'
@@ -92,6 +93,7 @@ export class ComposeFile {
     for (const mount of Array.isArray(raw.volumes) ? raw.volumes : [])
       this.remarkKeys('volumes: ', 'mount', mount, name)
     this.read.set(name, service)
+    this.addSecretsOf(service)
     return service
   }
 
@@ -171,6 +173,14 @@ export class ComposeFile {
         return found === undefined ? [] : [[name, found] as const]
       }),
     )
+  }
+
+  /** A container may print what its variables and commands contain. */
+  private addSecretsOf(service: Service): void {
+    const { environment = {}, build, entrypoint = [], command = [], healthcheck } = service
+    addSecretVariables(environment)
+    addSecretVariables(build?.args ?? {})
+    addPasswordsIn([...entrypoint, ...command, ...(healthcheck?.test ?? [])].join(' '))
   }
 
   /** Adds remarks on the ignored keys of a part. */

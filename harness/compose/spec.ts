@@ -1,10 +1,11 @@
 /** Translates a service of a compose file into the settings of its containers. */
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import parseBytes from 'bytes'
 import { defined } from '../../results/defined.ts'
 import { suggestion } from '../catalog.ts'
+import { failuresOf } from '../errors.ts'
 import type {
   BindMount,
   ContainerSettings,
@@ -13,6 +14,7 @@ import type {
   OwnedText,
   StartsAfter,
 } from '../plugin/container.ts'
+import { addSecret } from '../secrets.ts'
 import { readText } from './environment.ts'
 import { isRemote } from './paths.ts'
 import type { ComposeFile } from './read.ts'
@@ -177,11 +179,26 @@ const grantsOf = (
   const binds: BindMount[] = []
   for (const { source, target = source, kind, folder, mode = 0o444, uid = 0, gid = 0 } of granted) {
     const found = sourceOf(file, name, { kind, source })
+    if (kind === 'secrets') addSecretOf(found)
     const to = resolve(folder, target)
     if ('path' in found) binds.push({ from: found.path, to })
     else texts.push({ to, text: found.text, mode, uid: Number(uid), gid: Number(gid) })
   }
   return { texts, binds }
+}
+
+/** Larger files are no passwords or keys; bytes. */
+const LARGEST_SECRET = 2 ** 14
+
+const addSecretOf = (source: ReturnType<typeof sourceOf>): void => {
+  if ('text' in source) addSecret(source.text)
+  // Only the engine may be allowed to read the file.
+  else failuresOf(() => addSecretFile(source.path))
+}
+
+const addSecretFile = (path: string): void => {
+  const stats = statSync(path)
+  if (stats.isFile() && stats.size <= LARGEST_SECRET) addSecret(readFileSync(path, 'utf8'))
 }
 
 interface Wanted {
@@ -219,6 +236,7 @@ const buildSecretsOf = (file: ComposeFile, name: string): Readonly<Record<string
   Object.fromEntries(
     (file.service(name).build?.secrets ?? []).map(({ source, target = source }) => {
       const found = sourceOf(file, name, { kind: 'secrets', source })
+      addSecretOf(found)
       return [target, 'path' in found ? readText(found.path, 'required')! : found.text]
     }),
   )

@@ -4,6 +4,7 @@
  */
 import { classifyError } from '../classify-error.ts'
 import { Interrupted } from '../errors.ts'
+import { guardOutput } from '../output-guard.ts'
 import { oneAtATime, succeeds } from '../promises.ts'
 import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
 import { JobRunner } from './job-runner.ts'
@@ -15,6 +16,9 @@ export type ToRunner = ({ readonly job: Job } & ExecutorOptions) | 'interrupt' |
 export type FromRunner =
   | { readonly line: string }
   | { readonly result: RunResult; readonly isLast?: true }
+
+// Standard error is the parent's.
+guardOutput()
 
 const runner = new JobRunner()
 const inTurn = oneAtATime()

@@ -5,6 +5,8 @@ import { explainNoSuccess } from '../../checkers/run/stats.ts'
 import { defined } from '../../results/defined.ts'
 import { conclude, type Reason } from '../../results/outcome.ts'
 import type { FoundAnomaly, VerdictRecord } from '../../results/run.ts'
+import { mapTexts } from '../foreign-text.ts'
+import { maskSecrets } from '../secrets.ts'
 import type { RunningLimits } from './limits.ts'
 
 /** @param input the folder or file of the history, for the record */
@@ -17,7 +19,7 @@ export const judgeHistory = (
   const stoppedBy: Record<string, Reason | undefined> = {}
   const verdicts = Object.entries(checkers).map(([name, check]) => {
     limits.takeExceeded()
-    const verdict = check(history, limits)
+    const verdict = mapTexts(check(history, limits), maskSecrets)
     stoppedBy[name] = limits.takeExceeded()
     return [name, verdict] as const
   })

@@ -34,7 +34,12 @@ export interface Protocol {
   /** The port to use if a node exposes several. */
   readonly port?: number
   /** The argument in `--client NAME:ARGUMENT`; absent: the protocol takes none. */
-  readonly argument?: { readonly name: string; readonly required: boolean }
+  readonly argument?: {
+    readonly name: string
+    readonly required: boolean
+    /** Runs store the name of a variable instead of it. */
+    readonly isSecret?: true
+  }
   readonly clients: { readonly [T in DataType]?: OpenTarget<DataTypes[T]> }
   /** A client for the data type of a user's own workload. */
   openOther?(type: string): OpenTarget

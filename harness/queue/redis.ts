@@ -28,7 +28,7 @@ const HANDSHAKE_MS = 5000
 
 /** The address without its password, for messages and files. */
 export const hidePassword = (address: string): string =>
-  address.replace(/(\/\/[^:/]*):.*@/, '$1:…@').replace(/\?.*/, '?…')
+  address.replace(/^(\w+:\/\/)?([^:/@]*:)?.*@/s, '$1$2…@').replace(/\?.*/, '?…')
 
 /** @throws UsageError if this is not the address of a Redis */
 export const checkAddress = (address: string): void => {

@@ -2,6 +2,7 @@
 import { text } from 'node:stream/consumers'
 import { quote } from 'shlex'
 import { messageOf } from '../errors.ts'
+import { writeUnguarded } from '../output-guard.ts'
 import type { Qemu } from '../vm/qemu.ts'
 
 export interface ShellOptions {
@@ -72,7 +73,9 @@ export class MachineShell {
     const all = this.unwritten + piece
     const tail = all.slice(Math.max(0, all.lastIndexOf(END[0]!)))
     this.unwritten = END.startsWith(tail.slice(0, END.length)) ? tail : ''
-    process.stdout.write(all.slice(0, all.length - this.unwritten.length), 'latin1')
+    // The user has asked for a shell, and its programs need the terminal.
+    const output = all.slice(0, all.length - this.unwritten.length)
+    writeUnguarded(process.stdout, Buffer.from(output, 'latin1'))
     if (this.unwritten.length < END.length + 3) return
     this.exitCode = Number.parseInt(this.unwritten.slice(END.length), 10)
     this.options.onEnd()

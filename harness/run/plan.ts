@@ -26,6 +26,7 @@ import { checkCalls } from './call-shapes.ts'
 import { findClaim, findDefaultWorkload, requireWorkload } from './choose-workload.ts'
 import { formatTestCommand } from './repeat-command.ts'
 import type { RunRequest } from './request.ts'
+import { hideOptions } from './secret-options.ts'
 
 /** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
 export const SIMULATED_PROGRESS_MS = 4000
@@ -42,9 +43,9 @@ const host = {
 export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const parsed = parameterValues.safeParse(asked)
   if (!parsed.success) throw new UsageError(formatFirstIssue(parsed.error))
-  const request = { ...asked, ...parsed.data }
+  const system = find('system', catalog.systems, asked.system)
+  const request = hideOptions({ ...asked, ...parsed.data }, system)
   const { userSystem, variables = {}, cluster = 'docker', machine } = request
-  const system = find('system', catalog.systems, request.system)
   const workloadName = nameWorkload(
     request.workload ?? findDefaultWorkload(request.system, system, catalog, request),
     catalog,
@@ -64,7 +65,9 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     throw new UsageError(
       `workload ${workloadName}: has no calls of its own: name a file with --plan`,
     )
-  const options = completeOptions(mergeOptions(system, workload), request.options)
+  // A default may come from the environment, too.
+  const complete = completeOptions(mergeOptions(system, workload), request.options)
+  const { options } = hideOptions({ ...request, options: complete }, system)
   const members = system.members(nodes)
   const topology = topologyOf(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)

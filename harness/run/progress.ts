@@ -6,6 +6,7 @@ import chalk from 'chalk'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { monotonicMs } from '../clock.ts'
+import { writeUnguarded } from '../output-guard.ts'
 
 const STATUS_MS = { terminal: 250, plain: 10_000 }
 
@@ -30,7 +31,8 @@ export class Progress {
   printLine(text: string): void {
     if (this.quiet === 'quiet') return
     const at = chalk.dim(`${((monotonicMs() - this.begun) / 1000).toFixed(1).padStart(6)} s`)
-    process.stderr.write(`${this.terminal ? '\r\u001b[2K' : ''}${at}  ${text}\n`)
+    this.eraseStatus()
+    process.stderr.write(`${at}  ${text}\n`)
   }
 
   /** Shows the status of a run until `stop`. */
@@ -47,7 +49,11 @@ export class Progress {
 
   stop(): void {
     clearInterval(this.timer)
-    if (this.terminal && this.quiet === 'loud') process.stderr.write('\r\u001b[2K')
+    if (this.quiet === 'loud') this.eraseStatus()
+  }
+
+  private eraseStatus(): void {
+    if (this.terminal) writeUnguarded(process.stderr, '\r\u001b[2K')
   }
 
   /** Updates the status with an event of the history. */
@@ -100,6 +106,7 @@ export class Progress {
       return
     }
     const seconds = ((monotonicMs() - this.begun) / 1000).toFixed(0)
-    process.stderr.write(`\r\u001b[2K${chalk.dim(`${seconds.padStart(4)} s`)}  ${text}`)
+    this.eraseStatus()
+    process.stderr.write(`${chalk.dim(`${seconds.padStart(4)} s`)}  ${text}`)
   }
 }

@@ -4,6 +4,10 @@ import { formatParameters } from '../../results/run-parameters.ts'
 import { formatSystem } from '../../results/user-system.ts'
 import type { RunRequest } from './request.ts'
 
+/** If the run has not stored a value, the shell takes its own, and stops if it has none. */
+const formatAssignment = ([name, value]: readonly [string, string | null]): string =>
+  `${name}=${value === null ? `"\${${name}?}"` : quote(value)}`
+
 /** @example formatTestCommand(request) // 'npx schism test etcd --workload register --time-limit 60 … --seed 7' */
 export const formatTestCommand = (request: RunRequest): string => {
   const { system, userSystem = system, variables = {}, planFile, faults = [], options } = request
@@ -20,7 +24,7 @@ export const formatTestCommand = (request: RunRequest): string => {
   return [
     // Shells refuse to set these variables and keep their own values, so `env` must set them.
     ...(Object.keys(variables).some((name) => /^(E?UID|PPID)$/.test(name)) ? ['env'] : []),
-    ...Object.entries(variables).map(([name, value]) => `${name}=${quote(value)}`),
+    ...Object.entries(variables).map(formatAssignment),
     'npx schism test',
     ...words.map(quote),
   ].join(' ')

@@ -17,16 +17,20 @@ import {
   writeVerdict,
   writeWhole,
 } from '../../results/store.ts'
-import type { Catalog } from '../catalog.ts'
+import { type Catalog, find } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import { realClock, withDeadline } from '../clock.ts'
 import type { Environment } from '../cluster/cluster.ts'
 import { EnvironmentError, failuresOf } from '../errors.ts'
+import { mapTexts } from '../foreign-text.ts'
 import type { ReportMode } from '../judge/input.ts'
 import { judgeRun, type Reported } from '../judge/judge.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { withReasons } from '../judge/record.ts'
+import { maskSecrets } from '../secrets.ts'
+import { cleanLogs, withCleanEvents } from './clean-records.ts'
 import type { Progress } from './progress.ts'
+import { revealOptions } from './secret-options.ts'
 import { type RunContext, TestRun } from './test-run.ts'
 
 /** Executes the phases of a run, here or elsewhere. */
@@ -73,9 +77,13 @@ const STEP_MS = 120_000
 export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
   const options = { ...asked, run: withClockOrigin(asked) }
   const { store, progress, limits, reportMode, withActivity, signal } = options
+  const revealed = revealOptions(
+    options.run,
+    find('system', asked.catalog.systems, asked.run.system),
+  )
   const folder = createRunFolder(store, options.run.id)
   writeRun(folder, options.run)
-  const testRun = createTestRun(folder, options)
+  const testRun = createTestRun(folder, options, revealed)
   const reasons: Reason[] = []
   const handleProblem = (reason: Reason): void => {
     reasons.push(reason)
@@ -94,13 +102,14 @@ export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
   await testRun.executeAndHeal(handleProblem)
   if (signal.aborted) reasons.unshift(INTERRUPTION)
   await attempt('closing the history', () => testRun.close())
-  const executed = testRun.executedSchedule()
+  const executed = mapTexts(testRun.executedSchedule(), maskSecrets)
   await attempt(`writing ${EXECUTED}`, () =>
     writeWhole(folder, EXECUTED, `${JSON.stringify(executed, null, 2)}\n`),
   )
   progress.printLine('checking the history')
   // Before the verdict, which quotes the nodes' logs.
   await attempt('saving the logs', () => testRun.saveLogs(join(folder, files.logs)))
+  await attempt('masking secrets in the logs', () => cleanLogs(join(folder, files.logs)))
   const known = reasons.splice(0)
   const [checked] = await Promise.allSettled([
     judgeRun({ path: folder, reasons: known, withActivity }, limits, reportMode),
@@ -117,20 +126,21 @@ export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
   // A thread that exceeded its limits has written nothing.
   if (!existsSync(join(folder, files.verdict)))
     failuresOf(() => writeVerdict(folder, judged.verdict))
-  return { ...judged, folder, run: testRun.run, executed }
+  return { ...judged, folder, run: { ...testRun.run, options: options.run.options }, executed }
 }
 
 /** Adds the wall-clock time at which the history starts, to align logs with it. */
 const withClockOrigin = ({ run, environment: { origin } }: RunOptions): RunRecord =>
   origin === undefined ? run : { ...run, clockOrigin: origin.toISOString() }
 
-const createTestRun = (folder: string, options: RunOptions): RunPhases => {
+/** @param revealed the run with the secrets of its options, which must not be stored */
+const createTestRun = (folder: string, options: RunOptions, revealed: RunRecord): RunPhases => {
   const { run, catalog, environment, progress, signal } = options
   const context: RemoteContext = {
-    run,
+    run: revealed,
     catalog,
-    log: new HistoryLog(join(folder, files.history)),
-    onReady: (known) => writeRun(folder, known),
+    log: withCleanEvents(new HistoryLog(join(folder, files.history))),
+    onReady: (known) => writeRun(folder, { ...known, options: run.options }),
     onEvent: (event) => progress.handleEvent(event),
     printLine: (line) => progress.printLine(line),
     signal,

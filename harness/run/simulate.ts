@@ -13,6 +13,7 @@ import { planWorkload } from '../judge/plan-workload.ts'
 import { judgeHistory, withReasons } from '../judge/record.ts'
 import { Situations } from '../judge/situations.ts'
 import type { EventLog } from '../recorder.ts'
+import { revealOptions } from './secret-options.ts'
 import { TestRun } from './test-run.ts'
 
 export interface SimulatedRun {
@@ -52,7 +53,7 @@ export const runInMemory = async (
   // Never aborted. Each run needs its own signal, because a signal keeps references to all its listeners.
   const { signal } = new AbortController()
   const testRun = new TestRun({
-    run,
+    run: revealOptions(run, find('system', catalog.systems, run.system)),
     catalog,
     environment,
     log,

@@ -1,7 +1,6 @@
 /** The command line as it is built, in the process of the tests: a process for each call would mostly load modules. */
 import { Console } from 'node:console'
 import { join } from 'node:path'
-import { Writable } from 'node:stream'
 import { pathToFileURL } from 'node:url'
 import chalk from 'chalk'
 import { oneAtATime } from '../promises.ts'
@@ -38,7 +37,7 @@ const run = async (args: readonly string[], { cwd, env }: Surroundings): Promise
   process.chdir(cwd)
   Object.assign(process.env, { DOCKER_HOST: 'unix:///nowhere/docker.sock', NO_COLOR: '1' }, env)
   chalk.level = 0
-  globalThis.console = new Console(stdout.stream, stderr.stream)
+  globalThis.console = new Console(process.stdout, process.stderr)
   try {
     const exitCode = await runCommandLine(args, () => {})
     return { exitCode, stdout: stdout.end(), stderr: stderr.end() }
@@ -52,7 +51,7 @@ const run = async (args: readonly string[], { cwd, env }: Surroundings): Promise
   }
 }
 
-/** What is written to a stream of the process, or to one beside it, until the end. */
+/** What is written to a stream of the process until the end. */
 const heard = (to: NodeJS.WriteStream) => {
   const chunks: Buffer[] = []
   const { write } = to
@@ -63,14 +62,7 @@ const heard = (to: NodeJS.WriteStream) => {
     if (done !== undefined) queueMicrotask(done as () => void)
     return true
   }
-  const stream = new Writable({
-    write(chunk, _, done) {
-      take(chunk)
-      done()
-    },
-  })
   return {
-    stream,
     end: () => {
       to.write = write
       return Buffer.concat(chunks).toString().replace(/\n$/, '')

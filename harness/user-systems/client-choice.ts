@@ -35,7 +35,7 @@ export const chooseClient = (
   const protocol = find('client', catalog.protocols, client)
   const argument = rest.join(':')
   if (protocol.argument === undefined && argument !== '')
-    throw new UsageError(`--client ${asked}: the client ${client} takes no argument`)
+    throw new UsageError(`--client ${client}:…: the client ${client} takes no argument`)
   if (protocol.argument?.required && argument === '')
     throw new UsageError(`--client ${asked}: expected ${client}:${protocol.argument.name}`)
   const { openOther, options = {} } = protocol

@@ -8,6 +8,7 @@ import type { Evidence } from '../../checkers/shared/fault-events.ts'
 import { findNode } from '../cluster/cluster.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { EnvironmentError, failuresOf, UsageError } from '../errors.ts'
+import { cleanText } from '../foreign-text.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault } from '../plugin/fault.ts'
 import {
@@ -142,6 +143,6 @@ const runCommand = (template: string, cluster: Cluster, node: string) =>
     const exitCode: number | undefined = code ?? undefined
     const ending =
       exitCode === undefined ? 'did not end by itself' : `ended with exit code ${exitCode}`
-    const text = readFileSync(path, 'utf8').trim().slice(-200)
+    const text = cleanText(readFileSync(path, 'utf8')).trim().slice(-200)
     return { exitCode, summary: `"${command}" ${ending}${text === '' ? '' : `: ${text}`}` }
   })

@@ -10,6 +10,7 @@ import type { Cluster } from '../plugin/cluster.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { Target } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
+import { addSecretVariables } from '../secrets.ts'
 import { type ChosenClient, type ClientChoice, chooseClient } from './client-choice.ts'
 import { filesNamed, wordsIn } from './login.ts'
 
@@ -125,6 +126,7 @@ class ServiceAccess {
     const environment = { ...asked.environment, ...(await filesNamed(asked)) }
     const command = wordsIn((await context.cluster.argv?.(name)) ?? [], environment)
     const login = await this.chosen.protocol.login?.({ ...asked, environment, command })
+    addSecretVariables({ ...environment, ...login })
     this.learned.set(name, { environment: { ...environment, ...login }, command })
   }
 }

@@ -120,6 +120,11 @@ const parseHosts = (
   hosts: readonly string[],
   usualPort: number | undefined,
 ): readonly ClusterNode[] => {
+  // The message does not repeat them: a comma in a password would have split it.
+  if (hosts.some((text) => text.includes('@')))
+    throw new UsageError(
+      '--hosts: found a login, expected HOST:PORT or NAME=HOST:PORT; give user and password in variables such as PGPASSWORD',
+    )
   const parsed = hosts.map((text) => {
     const [, name, plain, host = plain, digits = usualPort] = HOST.exec(text) ?? []
     const port = Number(digits)

@@ -155,7 +155,7 @@ describe('services of a compose file', () => {
     [
       'a word too many',
       { client: 'etcd:1' },
-      /^--client etcd:1: the client etcd takes no argument/,
+      /^--client etcd:…: the client etcd takes no argument/,
     ],
     [
       'no ports',

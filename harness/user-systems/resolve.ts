@@ -15,11 +15,13 @@ import { loadUserFile, looksLikeFile } from '../judge/user-file.ts'
 import type { System } from '../plugin/system.ts'
 import { settleAll } from '../promises.ts'
 import type { RemoteEnvironment } from '../run/run.ts'
+import { hideVariables, revealVariables } from '../secret-references.ts'
 import type { SystemSource } from '../vm/guest-program.ts'
 import type { MachineOptions } from '../vm/machine.ts'
 import { hostsSystem } from './hosts-system.ts'
 import type { OwnCluster } from './own-cluster.ts'
 import { programSystem } from './program-system.ts'
+import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
 
 export interface ResolvedSystem {
   /** What a run records about it, so that another process finds it again. */
@@ -64,23 +66,26 @@ interface Surroundings {
 
 /** Finds a system. A text is a name in the catalog or the path of a file. @throws UsageError that names the place */
 export const resolveSystem = async (
-  given: UserSystem,
+  asked: UserSystem,
   { catalog, folder, variables }: Surroundings,
 ): Promise<ResolvedSystem> => {
   // Messages show the path as the user gave it, if that still means the same.
   const at = (path: string): string =>
     isAbsolute(path) || folder === process.cwd() ? path : join(folder, path)
+  const hidden = hideSystemSecrets(asked, catalog)
+  const given = revealSystemSecrets(asked)
   if (typeof given !== 'string' && !('compose' in given)) {
     const own = 'program' in given ? programSystem(given, catalog) : hostsSystem(given, catalog)
-    return { ...addToCatalog(own, given, own.catalog), cluster: own.cluster, remarks: [] }
+    return { ...addToCatalog(own, hidden, own.catalog), cluster: own.cluster, remarks: [] }
   }
   if (typeof given !== 'string') {
     const { composeSystem } = await import('./compose-system.ts')
-    const shell = { ...process.env, ...variables }
+    const shell = { ...process.env, ...revealVariables(variables) }
     const composed = composeSystem(mapPaths(given, at) as typeof given, catalog, shell)
-    const added = addToCatalog(composed, given, catalog)
+    const added = addToCatalog(composed, hidden, catalog)
     const { source, remarks } = composed
-    return { ...added, spec: { ...added.spec, variables: composed.variables }, source, remarks }
+    const spec = { ...added.spec, variables: hideVariables(composed.variables) }
+    return { ...added, spec, source, remarks }
   }
   const source = { file: findPlugInFile('systems', given) ?? resolve(at(given)) }
   if (!looksLikeFile(given)) {

@@ -27,7 +27,7 @@ const quoted = (name: string): string => `\`${name.replaceAll('`', '``')}\``
 export default {
   summary: 'MariaDB and MySQL protocol: statements and transactions on tables that schism makes',
   port: 3306,
-  argument: { name: 'PASSWORD', required: false },
+  argument: { name: 'PASSWORD', required: false, isSecret: true },
   refusal: /Access denied for user/,
   ...sqlProtocol({
     dialect,

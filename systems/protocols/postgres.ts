@@ -34,7 +34,7 @@ const open = (
 export default {
   summary: 'PostgreSQL protocol: statements and transactions on tables that schism makes',
   port: 5432,
-  argument: { name: 'PASSWORD', required: false },
+  argument: { name: 'PASSWORD', required: false, isSecret: true },
   refusal: /password authentication failed|client password must be|no pg_hba\.conf entry/,
   ...sqlProtocol({
     dialect,

@@ -56,7 +56,7 @@ const passwordIn = (configuration: string): string | undefined => {
 export default {
   summary: 'Redis protocol: GET, SET, a script for compare-and-set, sets, and lists in MULTI',
   port: 6379,
-  argument: { name: 'PASSWORD', required: false },
+  argument: { name: 'PASSWORD', required: false, isSecret: true },
   clients: {
     register,
     'read-write': register as OpenTarget<ReadWriteCall>,

@@ -1,4 +1,6 @@
 /** What a node has printed to standard error: all of it, or the beginning and the end if that is too much. */
+
+import { maskSecrets } from '../../secrets.ts'
 import { SEARCHED_LINES } from '../logged-error.ts'
 
 /** Of each end, in characters. */
@@ -6,8 +8,11 @@ const KEPT = 4e6
 const LINE_CHARACTERS = 4000
 const QUOTED = 200
 
-export const quote = (text: string): string =>
-  `'${text.length > QUOTED ? `${text.slice(0, QUOTED)}…` : text}'`
+export const quote = (printed: string): string => {
+  // Half of a secret could not be masked later.
+  const text = maskSecrets(printed)
+  return `'${text.length > QUOTED ? `${text.slice(0, QUOTED)}…` : text}'`
+}
 
 const formatTime = (ns: number): string => (ns / 1e9).toFixed(6)
 

@@ -1,0 +1,143 @@
+/** A marked secret, given in each way to systems that repeat it, is in no file and no output. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { afterAll, expect, test } from 'vitest'
+import { commandIn } from '../testing/command.ts'
+import { ESCAPE, isLeak, listLeaks, SECRET } from '../testing/leaky.ts'
+import { startSchism } from '../testing/queue.ts'
+
+const testing = join(import.meta.dirname, '../testing')
+const cwd = mkdtempSync(join(tmpdir(), 'schism-secrets-'))
+afterAll(() => rmSync(cwd, { recursive: true }))
+
+mkdirSync(join(cwd, 'results'))
+
+const write = (name: string, content: string | object): void =>
+  writeFileSync(join(cwd, name), typeof content === 'string' ? content : JSON.stringify(content))
+const read = (path: string): string => readFileSync(join(cwd, 'results', path), 'utf8')
+
+// Both systems work only with the right password, and print it.
+write(
+  'node.mjs',
+  `console.error(${JSON.stringify(ESCAPE)}, 'login', process.argv[3])
+  if (!process.argv[3].includes('${SECRET}')) process.exit(3)
+  await import('${testing}/lin-kv-node.mjs')`,
+)
+write(
+  'store.mjs',
+  `import store from '${testing}/simulated-store.mjs'
+  const open = async (context) => {
+    const { password } = context.options
+    if (password !== '${SECRET}') throw new Error('wrong password')
+    console.error(${JSON.stringify('\u001b[2J')}, 'connecting with', password)
+    const client = await store.clients['read-write'](context)
+    let calls = 0
+    const fail = () => Promise.reject(new Error(${JSON.stringify(ESCAPE)} + 'refused ' + password))
+    return { ...client, invoke: (...args) => (++calls === 3 ? fail() : client.invoke(...args)) }
+  }
+  export default {
+    ...store,
+    options: { ...store.options, password: { type: 'text', default: 'none', summary: 'for clients' } },
+    clients: { 'read-write': open },
+  }`,
+)
+write('compose.yml', 'services: {a: {image: a, environment: {REDIS_PASSWORD: $ANY_NAME}}}')
+
+const run = async (env: Record<string, string>, ...args: readonly string[]) => {
+  const { exitCode, stdout, stderr } = await commandIn({ cwd, env })(...args)
+  const output = stdout + stderr
+  expect(output).not.toContain(SECRET)
+  expect(output).not.toContain('\u001b')
+  expect(listLeaks(join(cwd, 'results'))).toEqual([])
+  return { exitCode, output }
+}
+
+const program = `node node.mjs correct postgres://app:${SECRET}@db`
+
+test('a run stores the name of a variable, and is repeated only where that is set', async () => {
+  const env = { DB_PASSWORD: SECRET }
+  const words = '-w lin-kv --nodes 1 --time-limit 1 --junit results/junit.xml'.split(' ')
+  const first = await run(env, 'test', '--program', program, ...words)
+  expect(first.exitCode, first.output).toBe(0)
+  expect(read('runs/latest/logs/n0.log')).toContain('login postgres://app:***@db')
+  const { command } = JSON.parse(read('runs/latest/run.json'))
+  expect(command).toContain('postgres://app:{env:DB_PASSWORD}@db')
+  const bin = join(import.meta.dirname, '../../bin/schism.mjs')
+  await execa(command.replace('npx schism', `node ${bin}`), { shell: true, cwd, env })
+  expect(await run(env, 'replay', 'latest', '--json')).toMatchObject({ exitCode: 0 })
+  expect(await run({}, 'replay', 'latest')).toEqual({
+    exitCode: 254,
+    output: expect.stringContaining('variable DB_PASSWORD is not set'),
+  })
+})
+
+test('ci has no secret in its files, whether it comes from a variable or from the configuration', async () => {
+  const compose = { compose: 'compose.yml', services: 'a' }
+  write('schism.config.json', {
+    retries: 0,
+    runs: [
+      { system: { ...compose, client: 'redis' } },
+      { system: { ...compose, client: `postgres:${SECRET}-2`, name: 'b' } },
+      { system: { program, workload: 'lin-kv' }, nodes: 1, timeLimit: 1 },
+      { system: './store.mjs', cluster: 'sim', timeLimit: 1, options: { password: SECRET } },
+    ],
+  })
+  await run({ ANY_NAME: SECRET }, 'ci', '--output', 'results/ci', '--events', '--jobs', '1')
+  const { cases } = JSON.parse(read('ci/ci.json'))
+  expect(cases).toMatchObject([
+    { command: expect.stringMatching(/^ANY_NAME="\$\{ANY_NAME\?\}" npx schism test /) },
+    { command: expect.stringContaining('postgres:{env:SCHISM_PASSWORD}') },
+    { outcome: 'valid' },
+    { outcome: 'valid' },
+  ])
+})
+
+test('a hunt, its child processes and its finding show no secret, and neither does serve', async () => {
+  const words = `hunt ./store.mjs --cluster sim -o mode=lose-writes -o password=${SECRET} --faults none --jobs 1 --keep results/findings`
+  const { exitCode, stdout, stderr } = await startSchism(words.split(' '), { cwd }).child
+  expect(exitCode, stderr).toBe(1)
+  expect(stderr).toContain('\\u001b[2J connecting with ***')
+  expect(stdout + stderr).not.toContain(SECRET)
+  expect(listLeaks(join(cwd, 'results'))).toEqual([])
+
+  const stored = `test ./store.mjs --cluster sim -o password=${SECRET} --time-limit 1`
+  await run({}, ...stored.split(' '))
+  const { id } = JSON.parse(read('runs/latest/run.json'))
+  const server = startSchism(['serve', '--port', '0', '--quiet'], { cwd })
+  try {
+    await server.awaitText(/^http.*\n/)
+    const paths = [
+      'api/runs',
+      `api/runs/${id}`,
+      `runs/${id}/report`,
+      `runs/${id}/files/history.jsonl`,
+    ]
+    const url = server.printed().trim()
+    const welcome = await fetch(url, { redirect: 'manual' })
+    const headers = { cookie: welcome.headers.get('set-cookie')!.split(';')[0]! }
+    const pages = await Promise.all(
+      paths.map(async (path) => (await fetch(new URL(path, url), { headers })).text()),
+    )
+    expect(pages.at(-1)).toContain('"error":"refused ***"')
+    expect(pages.filter(isLeak)).toEqual([])
+  } finally {
+    server.child.kill()
+    await server.child
+  }
+})
+
+test.each([
+  `test --hosts postgres://app:a,${SECRET}@db:5432 --client postgres`,
+  `test --hosts db:1 --client etcd:${SECRET}`,
+  `test postgres://app:${SECRET}@db`,
+  `test raft --cluster sim --queue rediz://${SECRET}@db`,
+  `check ${ESCAPE}.jsonl`,
+])('the refusal of %j repeats no password and no escape', async (line) => {
+  // Other tests have taught this process the secret.
+  const { exitCode, stdout, stderr } = await startSchism(line.split(' '), { cwd }).child
+  expect(exitCode).toBe(254)
+  expect(stdout + stderr).not.toContain(SECRET)
+  expect(stdout + stderr).not.toContain('\u001b')
+})

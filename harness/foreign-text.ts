@@ -1,0 +1,40 @@
+/** Makes text from a tested system or a received file safe to store and to show: no secrets, no terminal escapes. */
+import { maskSecrets } from './secrets.ts'
+
+/** Colours and cursor movements; titles, links and other strings; short sequences. They follow the character ESC. */
+const SEQUENCES = String.raw`\[[0-?]*[ -/]*[@-~]|[\]PX^_][^\x07\x1b\n]{0,4096}(?:\x07|\x1b\\)|[ -/]*[0-~]`
+
+/** All other control characters of ASCII, except tabs and ends of lines. */
+const CONTROLS = String.raw`[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]|\r(?!\n)`
+
+/** Node's `stripVTControlCharacters` leaves bells, backspaces and some strings, and would damage text read as bytes. */
+const ESCAPES = new RegExp(String.raw`\x1b(?:${SEQUENCES})|${CONTROLS}`, 'g')
+
+/** Masks twice, because a colour may interrupt a secret, and a broken sequence may swallow its first letter. */
+const clean = (text: string, upperControls: RegExp): string => {
+  const masked = maskSecrets(text)
+  const stripped = masked.replace(ESCAPES, '').replace(upperControls, '?')
+  return stripped === masked ? masked : maskSecrets(stripped)
+}
+
+/** Masks secrets and removes terminal escapes. */
+export const cleanText = (text: string): string => clean(text, /[\x80-\x9f]/g)
+
+/** The same for bytes, read as Latin-1, that may be UTF-8. They never get more. */
+export const cleanBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9f]/g)
+
+/** Deeper data would overflow the stack. */
+const MAX_DEPTH = 200
+
+/** Changes every text in plain data. Parts without a change are not copied. */
+export const mapTexts = <T>(data: T, change: (text: string) => string, depth = 0): T => {
+  if (typeof data === 'string') return change(data) as T
+  if (typeof data !== 'object' || data === null || depth > MAX_DEPTH) return data
+  if (Array.isArray(data)) {
+    const items = data.map((item) => mapTexts(item, change, depth + 1))
+    return items.every((item, at) => Object.is(item, data[at])) ? data : (items as T)
+  }
+  const before = Object.entries(data)
+  const after = mapTexts(before, change, depth)
+  return after === before ? data : (Object.fromEntries(after) as T)
+}

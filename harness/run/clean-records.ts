@@ -1,0 +1,67 @@
+/** Keeps secrets and terminal escapes out of the history and the logs of a run, on every backend. */
+import { constants, type FileHandle, open, readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { cleanBytes, cleanText, mapTexts } from '../foreign-text.ts'
+import type { EventLog } from '../recorder.ts'
+import { maskSecrets } from '../secrets.ts'
+
+/** The values of clients keep their control characters: without them, a wrong answer could equal the right one. */
+const cleanEvent = (event: HistoryEvent): HistoryEvent => {
+  const value = mapTexts(event.value, event.process === 'nemesis' ? cleanText : maskSecrets)
+  const cleaned = value === event.value ? event : { ...event, value }
+  return event.error === undefined ? cleaned : { ...cleaned, error: cleanText(event.error) }
+}
+
+/** Checkers and reports read the history from this log, so they never see what it leaves out. */
+export const withCleanEvents = (log: EventLog): EventLog => ({
+  append: (event) => log.append(cleanEvent(event)),
+  flush: () => log.flush(),
+  close: () => log.close(),
+})
+
+const CHUNK_BYTES = 2 ** 20
+/** The end of a chunk is cleaned again with the next one, because a secret may lie across both. */
+const OVERLAP_BYTES = 2 ** 16
+
+/** Cleans the logs in a folder. A log that cannot be cleaned is removed. @throws the first such error */
+export const cleanLogs = async (folder: string): Promise<void> => {
+  const failures: unknown[] = []
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    if (!entry.isFile()) continue
+    const path = join(folder, entry.name)
+    try {
+      const file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW)
+      await cleanInPlace(file).finally(() => file.close())
+    } catch (error) {
+      failures.push(error)
+      await rm(path, { force: true })
+    }
+  }
+  if (failures.length > 0) throw failures[0]
+}
+
+/** Needs no free space, because cleaning only shortens: writing never overtakes reading. */
+const cleanInPlace = async (file: FileHandle): Promise<void> => {
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
+  let read = 0
+  let written = 0
+  let held = ''
+  for (let isEnd = false; !isEnd; ) {
+    const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, read)
+    read += bytesRead
+    isEnd = bytesRead === 0
+    const text = cleanBytes(held + chunk.toString('latin1', 0, bytesRead))
+    const done = isEnd ? text : text.slice(0, -OVERLAP_BYTES)
+    held = text.slice(done.length)
+    // Every change shortens the text, so an unchanged log is only read.
+    if (written + text.length < read) await writeAll(file, Buffer.from(done, 'latin1'), written)
+    written += done.length
+  }
+  if (written < read) await file.truncate(written)
+}
+
+const writeAll = async (file: FileHandle, bytes: Buffer, position: number): Promise<void> => {
+  for (let done = 0; done < bytes.length; )
+    done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten
+}

@@ -1,0 +1,104 @@
+/**
+ * A specification has `{env:NAME}` where a secret belongs. So `run.json`, findings, queue jobs and repeat commands have
+ * only the name, and the process that executes the run takes the value from its own environment.
+ */
+import { ownValue } from '../checkers/core/maps.ts'
+import { UsageError } from './errors.ts'
+import {
+  addPasswordsIn,
+  addSecret,
+  isCommonText,
+  isKnownSecret,
+  isSecretName,
+  replacePasswords,
+} from './secrets.ts'
+
+const REFERENCE = /\{env:([A-Za-z_]\w*)\}/g
+
+/** The variable for a password that is in none of the user's. Further ones get a number. */
+const OWN_VARIABLE = 'SCHISM_PASSWORD'
+
+export const hasReference = (text: string): boolean => text.search(REFERENCE) >= 0
+
+const listVariables = (): readonly (readonly [name: string, value: string])[] =>
+  Object.entries(process.env).flatMap(([name, value]) =>
+    value && /^[A-Za-z_]\w*$/.test(name) ? [[name, value] as const] : [],
+  )
+
+/** The variable from which the shell has probably taken a secret. */
+const findVariable = (secret: string): string | undefined => {
+  const names = listVariables().flatMap(([name, value]) => (value === secret ? [name] : []))
+  return names.find(isSecretName) ?? (isCommonText(secret) ? undefined : names[0])
+}
+
+/** Child processes inherit the variable. */
+const createVariable = (secret: string): string => {
+  let name = OWN_VARIABLE
+  for (let nth = 2; name in process.env; nth++) name = `${OWN_VARIABLE}_${nth}`
+  process.env[name] = secret
+  return name
+}
+
+/** The reference that stands for a secret. */
+export const referToSecret = (secret: string): string => {
+  if (secret === '' || hasReference(secret)) return secret
+  addSecret(secret)
+  return `{env:${findVariable(secret) ?? createVariable(secret)}}`
+}
+
+/** Replaces the secrets in an address or a command by references. */
+export const hideSecrets = (text: string): string => {
+  const secrets = listVariables()
+    .filter(([name, value]) => isSecretName(name) || addPasswordsIn(value))
+    .filter(([, value]) => !isCommonText(value))
+    .sort(([, a], [, b]) => b.length - a.length)
+  const hidden = secrets.reduce(
+    (done, [name, value]) =>
+      done
+        .split(/(\{env:\w+\})/)
+        .map((part, at) => (at % 2 === 0 ? part.replaceAll(value, `{env:${name}}`) : part))
+        .join(''),
+    text,
+  )
+  return replacePasswords(hidden, referToSecret)
+}
+
+/** The value of a variable that a run needs. @throws UsageError if it is not set */
+export const requireVariable = (name: string): string => {
+  const value = ownValue(process.env, name)
+  if (value !== undefined) return value
+  throw new UsageError(
+    `variable ${name} is not set: the run needs it, and schism does not store values that may be secret`,
+  )
+}
+
+/** Replaces references by their secrets. @throws UsageError if a variable is not set */
+export const revealSecrets = (text: string): string =>
+  text.replaceAll(REFERENCE, (_, name: string) => {
+    const secret = requireVariable(name)
+    addSecret(secret)
+    addPasswordsIn(secret)
+    return secret
+  })
+
+/** Settings such as `yes`, `1000` or `7.2-alpine`. Any other value may be a password, whatever its name is. */
+const PLAIN_VALUE = /^(.{0,7}|v?\d{1,4}(\.\d{1,4}){1,3}(-[a-z]+)?)$/
+
+/** What a run stores of variables: null instead of each value that may be secret. */
+export const hideVariables = (
+  variables: Readonly<Record<string, string>>,
+): Record<string, string | null> =>
+  Object.fromEntries(
+    Object.entries(variables).map(([name, value]) => {
+      const isPlain = PLAIN_VALUE.test(value) && !isSecretName(name) && !isKnownSecret(value)
+      return [name, isPlain || value === '' ? value : null]
+    }),
+  )
+
+/** The stored variables, with the missing values from the environment. @throws UsageError if one is not set */
+export const revealVariables = (
+  stored: Readonly<Record<string, string | null>> = {},
+): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(stored).map(([name, value]) => [name, value ?? requireVariable(name)]),
+  )

@@ -1,0 +1,125 @@
+/**
+ * The secrets that this process knows, and how they are masked. A process learns them from its environment, and from
+ * the system that it loads. So child processes and queue workers know the same ones, and no job has to carry them.
+ */
+
+type Variables = Readonly<Record<string, string | null | undefined>>
+
+const MASK = '***'
+
+const SECRET_NAME =
+  /PASSWORD|PASSWD|PASSPHRASE|SECRET|(TOKEN|PASS|CREDENTIALS?)(_|$)|(KEY|AUTH|COOKIE|[^D]PWD|PW)$/i
+/** `POSTGRES_PASSWORD_FILE` says where a secret is. */
+const PLACE_NAME = /_(FILE|PATH|DIR)$/i
+
+/** Whether the name of a variable or an option says that its value is secret. */
+export const isSecretName = (name: string): boolean =>
+  SECRET_NAME.test(name.replaceAll('-', '_')) && !PLACE_NAME.test(name)
+
+const SETTING = String.raw`(?:[\w-]*(?:password|passwd|requirepass|masterauth|secret|token|api[-_]?key)|(?:[\w-]*[-_])?(?:pass|pwd))`
+const BEFORE_VALUE = String.raw`(?<![\w-])(?:${SETTING}=|--${SETTING}\s+)`
+
+/** Where passwords stand in addresses and commands. The first group is the text before one, the second is the password. */
+const PLACES = [
+  // `postgres://app:PASSWORD@host`, `redis://PASSWORD@host`, and `https://TOKEN@host` if it is too long for a user's name.
+  /(:\/\/[^\s:/@{]{0,256}:)([^\s@][^\s]{0,1024})(?=@)/g,
+  /(rediss?:\/\/)([^\s:/]{1,1024})(?=@)/g,
+  /(https?:\/\/)([^\s:/@]{20,1024})(?=@)/g,
+  // `PGPASSWORD=…`, `?token=…`, `--requirepass …`. A shell fills in what begins with a dollar.
+  new RegExp(`(${BEFORE_VALUE}')([^']+)(?=')`, 'gi'),
+  new RegExp(`(${BEFORE_VALUE}")([^"$][^"]*)(?=")`, 'gi'),
+  new RegExp(String.raw`(${BEFORE_VALUE})([^\s'"$\x60&;|-][^\s'"&;|]*)`, 'gi'),
+]
+
+/** Replaces the passwords in an address or a command. */
+export const replacePasswords = (text: string, replace: (password: string) => string): string =>
+  PLACES.reduce(
+    (done, place) =>
+      done.replace(place, (_, before: string, password: string) => before + replace(password)),
+    text,
+  )
+
+/**
+ * Whether a value also occurs where it is not meant, such as `test`, `postgres` or `123456`. Masking it would garble
+ * commands, paths and numbers, and the gaps would give it away.
+ */
+export const isCommonText = (value: string): boolean =>
+  value.length < 6 || /^([a-z]{1,8}|[\d.]{1,15})$/.test(value)
+
+const known = new Set<string>()
+/** The known secrets, in all the ways in which programs print them. */
+const spellings = new Set<string>()
+let pattern: RegExp | undefined
+
+const decodeUrlPart = (text: string): string => {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}
+
+const listSpellings = (text: string): readonly string[] => {
+  const bytes = Buffer.from(text)
+  return [
+    text,
+    JSON.stringify(text).slice(1, -1),
+    encodeURIComponent(bytes.toString()),
+    decodeUrlPart(text),
+    bytes.toString('base64'),
+    // Logs are read byte by byte, because they need not be UTF-8.
+    bytes.toString('latin1'),
+  ]
+}
+
+/** From now on this value is masked. */
+export const addSecret = (value: string): void => {
+  if (known.has(value)) return
+  known.add(value)
+  // Logs put a time before each line of a key.
+  const lines = value.split('\n').map((line) => line.trim())
+  for (const text of lines.filter((line) => !isCommonText(line)))
+    for (const spelling of listSpellings(text)) if (!isCommonText(spelling)) spellings.add(spelling)
+  pattern = undefined
+}
+
+export const isKnownSecret = (value: string): boolean => known.has(value)
+
+/** Learns the passwords in an address or a command. @returns whether there are any */
+export const addPasswordsIn = (text: string): boolean => {
+  let isFound = false
+  replacePasswords(text, (password) => {
+    isFound = true
+    if (!password.includes('{env:')) addSecret(password)
+    return password
+  })
+  return isFound
+}
+
+/** Learns the values of the variables with a secret name, and the passwords in all others. */
+export const addSecretVariables = (variables: Variables): void => {
+  for (const [name, value] of Object.entries(variables)) {
+    if (!value) continue
+    if (isSecretName(name)) addSecret(value)
+    addPasswordsIn(value)
+  }
+}
+
+/** Longer ones come first, because one secret may begin with another. */
+const makePattern = (): RegExp =>
+  new RegExp(
+    [...spellings]
+      .sort((a, b) => b.length - a.length)
+      .map((text) => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
+      .join('|'),
+    'g',
+  )
+
+/** Replaces the known secrets in a text. The text never gets longer. */
+export const maskSecrets = (text: string): string => {
+  if (spellings.size === 0) return text
+  pattern ??= makePattern()
+  return text.replace(pattern, MASK)
+}
+
+addSecretVariables(process.env)
