@@ -3,9 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { loadCatalog } from './catalog.ts'
+import type { Catalog } from './catalog.ts'
 import { MalformedAnswer } from './errors.ts'
 import { cleanText } from './foreign-text.ts'
+import type { Protocol } from './plugin/protocol.ts'
 import { hidePassword } from './queue/redis.ts'
 import { cleanLogs } from './run/clean-records.ts'
 import { hideSecrets, hideVariables, revealSecrets } from './secret-references.ts'
@@ -86,9 +87,16 @@ test('every secret of a compose project is masked', async () => {
       secrets: { key: { file: key.pem } }`,
   }
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
+  // The real protocols take seconds to load.
+  const redis: Protocol = { summary: '', port: 1, clients: {}, ready: async () => {} }
+  const catalog = {
+    protocols: new Map([['redis', redis]]),
+    workloads: new Map(),
+    systems: new Map(),
+  }
   const { spec } = await resolveSystem(
     { compose: ['compose.yml'], services: ['a'], client: 'redis' },
-    { catalog: await loadCatalog(undefined, ['systems']), folder, variables: { SHORT: 'ab1' } },
+    { catalog: catalog as unknown as Catalog, folder, variables: { SHORT: 'ab1' } },
   )
   expect(spec.variables).toEqual({ SHORT: null })
   const printed = [1, 2, 3, 4, 5, 6, 7].map((nth) => `canary-${nth}`)
