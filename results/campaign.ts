@@ -2,10 +2,12 @@
  * The record of a campaign, `results/runs/campaigns/NAME/campaign.json`. The campaign rewrites it every second, `schism serve` shows
  * it, and the next `schism campaign` of that name continues from it.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { findingPlan, foldersOf } from './finding.ts'
+import { refuseDeepNesting } from './formats/rounded-numbers.ts'
+import { readRegular } from './regular-file.ts'
 import { attempt, StoreError, storeFolders } from './store.ts'
 
 const count = z.int().nonnegative()
@@ -86,7 +88,9 @@ export const readCampaign = (folder: string): CampaignRecord | undefined => {
   const path = join(folder, CAMPAIGN_FILE)
   if (!existsSync(path)) return undefined
   const result = campaignRecord.safeParse(
-    attempt(path, 'cannot be read', () => JSON.parse(readFileSync(path, 'utf8'))),
+    attempt(path, 'cannot be read', () =>
+      refuseDeepNesting(JSON.parse(readRegular(path).toString())),
+    ),
   )
   if (result.success) return result.data
   const { path: place, message } = result.error.issues[0]!

@@ -118,7 +118,9 @@ export const writeWhole = (folder: string, name: string, text: string): void => 
   const aside = join(folder, `.${name}.${process.pid}.tmp`)
   attempt(path, 'cannot be written', () => {
     try {
-      writeFileSync(aside, text, { flush: true })
+      // A received folder may have a link of this name, which writing would follow.
+      rmSync(aside, { force: true })
+      writeFileSync(aside, text, { flag: 'wx', flush: true })
       renameSync(aside, path)
     } finally {
       rmSync(aside, { force: true })

@@ -2,8 +2,14 @@
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { History } from '../../checkers/core/history/history.ts'
-import { type ReadOptions, readHistory, readStandardInput } from '../../results/formats/read.ts'
+import {
+  type ReadOptions,
+  readHistory,
+  readRunHistory,
+  readStandardInput,
+} from '../../results/formats/read.ts'
 import type { Reason } from '../../results/outcome.ts'
+import { isMissingOrEmpty } from '../../results/regular-file.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
 import { messageOf, UsageError } from '../errors.ts'
@@ -75,11 +81,11 @@ export const loadHistory = async (
   const reading = { ...input, ...input.choice }
   if (input.path === STANDARD_INPUT) return readStandardInput(reading)
   const run = await findRun(input.path)
+  if (run === undefined) return readHistory(input.path, reading)
   const file = isFolder(input.path) ? join(input.path, files.history) : input.path
-  const written = existsSync(file) && statSync(file).size > 0
-  if (run !== undefined && !written)
+  if (isMissingOrEmpty(file))
     return { history: History.from([]), notes: ['the run ended before its first event'] }
-  return readHistory(file, reading)
+  return readRunHistory(file, reading)
 }
 
 /** Means standard input on the command line. */

@@ -2,11 +2,11 @@
  * Finds suspicious lines, such as panics, in the logs of a run's nodes. They become notes, never violations: a server
  * that panics because its disk failed may be correct.
  */
-import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Limits } from '../../checkers/core/checker.ts'
 import { findLogPatterns, type LogLine } from '../../checkers/shared/log-patterns.ts'
 import { readEnd } from '../../results/read-end.ts'
+import { listRegular } from '../../results/regular-file.ts'
 import { files } from '../../results/store.ts'
 import { findRun, type JudgeInput } from './input.ts'
 
@@ -24,10 +24,10 @@ export const findLogNotes = async (
 
 /** Returns one note for each kind of suspicious line in the logs of a folder. */
 export const findNotesIn = (folder: string, limits: Limits): readonly string[] =>
-  existsSync(folder) ? findLogPatterns(linesIn(folder), limits) : []
+  findLogPatterns(linesIn(folder), limits)
 
 function* linesIn(folder: string): Generator<LogLine> {
-  for (const file of readdirSync(folder).toSorted()) {
+  for (const file of listRegular(folder)) {
     if (!file.endsWith(LOG)) continue
     const node = file.slice(0, -LOG.length)
     for (const [at, line] of readEnd(join(folder, file), LOOKED_AT).text.split('\n').entries())

@@ -1,10 +1,11 @@
 /** Finds the instant that `--stop-at` means in a recorded run. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseOption } from '../../checkers/core/options.ts'
 import { readRun } from '../../results/read-run.ts'
+import { listRegular, readRegular } from '../../results/regular-file.ts'
 import { logExcerpt } from '../../results/report/log-excerpt.ts'
-import { files } from '../../results/store.ts'
+import { attempt, files } from '../../results/store.ts'
 import { failuresOf, UsageError } from '../errors.ts'
 import type { Requests } from '../vm/job.ts'
 
@@ -29,10 +30,13 @@ export const parseStopAt = (text: string): StopAt => {
   )
 }
 
+const readText = (file: string): string =>
+  attempt(file, 'cannot be read', () => readRegular(file).toString())
+
 /** The lines of a stored history; none if there is no such file. */
 export const readHistoryLines = (folder: string): readonly string[] => {
   const file = join(folder, files.history)
-  return existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []
+  return existsSync(file) ? readText(file).split('\n').slice(0, -1) : []
 }
 
 /** Logs are aligned with the history to a millisecond, and the line must have been printed by the stop. */
@@ -43,20 +47,22 @@ const inSeconds = (ns: number): string => `${(ns / 1e9).toFixed(6)} s`
 /** @param folder has the history, and for a log line also the logs @throws UsageError if the run has no such instant */
 export const findStop = (stop: StopAt, folder: string): Requests & { readonly says: string } => {
   const lines = readHistoryLines(folder)
+  const parse = (line: string) =>
+    attempt(join(folder, files.history), 'is damaged', () => ({ ...JSON.parse(line) }))
   if ('event' in stop) {
     const line = lines[stop.event]
     if (line === undefined)
       throw new UsageError(
         `--stop-at event:${stop.event}: the history has the events 0 to ${lines.length - 1}`,
       )
-    const { time, process, type, f } = JSON.parse(line)
+    const { time, process, type, f } = parse(line)
     return {
       stopEvent: stop.event,
       says: `${inSeconds(time)}, event ${stop.event} (process ${process}: ${type} ${f})`,
     }
   }
   if ('ns' in stop) {
-    const { time: endNs = 0 } = JSON.parse(lines.at(-1) ?? '{}')
+    const { time: endNs = 0 } = parse(lines.at(-1) ?? '{}')
     if (stop.ns > endNs)
       throw new UsageError(`--stop-at ${stop.ns / 1e9}s: the run ends at ${inSeconds(endNs)}`)
     return { stopNs: stop.ns, says: inSeconds(stop.ns) }
@@ -67,11 +73,8 @@ export const findStop = (stop: StopAt, folder: string): Requests & { readonly sa
     spans: [],
     linesMax: Number.POSITIVE_INFINITY,
   }
-  const [first] = readdirSync(logs)
-    .flatMap(
-      (name) =>
-        logExcerpt(basename(name, '.log'), readFileSync(join(logs, name), 'utf8'), all).lines,
-    )
+  const [first] = listRegular(logs)
+    .flatMap((name) => logExcerpt(basename(name, '.log'), readText(join(logs, name)), all).lines)
     .filter(({ at = -1, node, text }) => at > 0 && stop.log.test(`${node}: ${text}`))
     .toSorted((a, b) => a.at! - b.at!)
   if (first === undefined)

@@ -3,8 +3,8 @@
  * `executed.json` (as executed, with the actual nodes and times).
  */
 
-import { readFileSync } from 'node:fs'
 import { refuseDeepNesting } from '../../results/formats/rounded-numbers.ts'
+import { type FileRules, readRegular } from '../../results/regular-file.ts'
 import { executedSchedule, replayOf, type Schedule, schedule } from '../../results/schedule.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { checkSchedule, formatFirstIssue, type ScheduleContext } from './check.ts'
@@ -34,11 +34,11 @@ const readContent = (file: string): Schedule => {
   return typeof around === 'string' ? { ...result.data, system: around } : result.data
 }
 
-/** Reads a JSON file. @throws UsageError naming the file */
-export const readJson = (file: string): unknown => {
+/** Reads a JSON file, by default one that the user has named. @throws UsageError naming the file */
+export const readJson = (file: string, rules: FileRules = { followsLinks: true }): unknown => {
   let text: string
   try {
-    text = readFileSync(file, 'utf8')
+    text = readRegular(file, rules).toString()
   } catch (error) {
     throw new UsageError(`${file}: cannot be read: ${messageOf(error)}`)
   }

@@ -1,6 +1,6 @@
 /**
- * Restricts the server to the files of runs in the store. Rejects paths that lead out of a run's folder, and symbolic
- * links.
+ * Restricts the server to the files of runs in the store. Rejects paths that lead out of a run's folder, symbolic
+ * links and named pipes.
  */
 import { lstatSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,8 +22,10 @@ export const confinedRun = (store: string, id: string): string | undefined => {
 /** Files that the server reads by itself. */
 const own = [files.run, files.history, files.verdict, files.report, files.logs]
 
-const isPlainOrAbsent = (path: string): boolean =>
-  !(lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ?? false)
+const isPlainOrAbsent = (path: string): boolean => {
+  const stats = lstatSync(path, { throwIfNoEntry: false })
+  return stats === undefined || stats.isFile() || stats.isDirectory()
+}
 
 /** The path of a file in a folder from `confinedRun`; undefined if it is not a plain file, or behind a link. */
 export const confinedFile = (folder: string, path: string): string | undefined => {

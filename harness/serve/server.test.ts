@@ -225,6 +225,13 @@ describe('runs', () => {
     expect((await send('/api/runs/no-such-run')).status).toBe(404)
   })
 
+  test("run only schism's own script in a report", async () => {
+    writeWhole(join(store, 'b-register'), files.report, '<script>evil()</script>')
+    const { headers, body } = await send('/runs/b-register/report')
+    expect(headers['content-security-policy']).toMatch(/; script-src 'sha256-[^ ]+';/)
+    expect(String(body)).not.toContain('evil()')
+  })
+
   test('show their report, made when it is asked for and not kept', async () => {
     const { status, headers, body } = await send('/runs/a-set/report')
     expect(status).toBe(200)
@@ -233,8 +240,8 @@ describe('runs', () => {
     const data = JSON.parse(/id="data">(.*)<\/script>/.exec(String(body))![1]!)
     expect(data.logs).toMatchObject([{ node: 'n1' }])
     expect(existsSync(join(store, 'a-set', files.report))).toBe(false)
-    writeWhole(join(store, 'b-register'), files.report, 'as it was made')
-    expect(String((await send('/runs/b-register/report')).body)).toBe('as it was made')
+    writeWhole(join(store, 'b-register'), files.report, `${body}as it was made`)
+    expect(String((await send('/runs/b-register/report')).body)).toMatch(/as it was made$/)
     expect(String((await send('/runs/c-unfinished/report')).body)).toContain('no verdict')
   })
 

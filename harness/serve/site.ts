@@ -2,7 +2,7 @@
  * What the server answers to each address. Everything is read from the store when it is requested. Slow work is done
  * on a thread of its own, one job at a time, so that the server keeps answering.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
 import { join } from 'node:path'
 import type { RunDifference } from '../../results/archive/difference.ts'
@@ -10,7 +10,10 @@ import type { RunIndex } from '../../results/archive/index.ts'
 import type { RunRow } from '../../results/archive/row.ts'
 import { configurationOf } from '../../results/archive/select.ts'
 import { readStored } from '../../results/archive/stored.ts'
+import { readRegular } from '../../results/regular-file.ts'
+import { reportPolicy } from '../../results/report/html.ts'
 import { contentPolicy, htmlPage, inline } from '../../results/report/html-page.ts'
+import type { PageFiles } from '../../results/report/page-build.ts'
 import { pageFiles } from '../../results/report/page-files.ts'
 import { files, writeWhole } from '../../results/store.ts'
 import { monotonicMs } from '../clock.ts'
@@ -168,12 +171,16 @@ export class Site {
   /** The stored report of a run, or a new one, which is stored if changes are allowed and the run has a verdict. */
   private async report(folder: string): Promise<Answer> {
     const path = join(folder, files.report)
-    if (existsSync(path)) return reportPage(readFileSync(path))
+    const page = await pageFiles()
+    const stored = existsSync(path) ? readRegular(path) : undefined
+    // The policy would block the script of another version of schism.
+    if (stored?.includes(page.script) && stored.includes(page.style))
+      return reportPage(stored, page)
     return this.inBackground('makeReport', folder, (result) => {
       const html = result as string
       const hasVerdict = existsSync(join(folder, files.verdict))
       if (hasVerdict && this.options.changes === 'allowed') writeWhole(folder, files.report, html)
-      return reportPage(html)
+      return reportPage(html, page)
     })
   }
 
@@ -226,11 +233,11 @@ const indexPage = async (): Promise<Answer> => {
 }
 
 /**
- * A report has a policy of its own inside. It may come from anywhere, so it also gets an origin of its own, from
- * which it cannot send requests to this server.
+ * A report may come from anywhere, so the policy inside it counts for nothing. Only schism's own script may run, and
+ * in an origin of its own, from which it cannot send requests to this server.
  */
-const reportPage = (body: string | Buffer): Answer =>
-  htmlAnswer(body, "sandbox allow-scripts; frame-ancestors 'none'")
+const reportPage = (body: string | Buffer, page: PageFiles): Answer =>
+  htmlAnswer(body, `sandbox allow-scripts; frame-ancestors 'none'; ${reportPolicy(page)}`)
 
 const decodePart = (part: string): string | undefined => {
   try {

@@ -6,8 +6,9 @@
  * without. It appears whole or not at all; of two writers at a time either leaves a right one.
  */
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { readRegular } from '../regular-file.ts'
 import { attempt, files, StoreError, storeFolders, writeWhole } from '../store.ts'
 import { type RunRow, readRow } from './row.ts'
 
@@ -95,7 +96,7 @@ const current = (folder: string, kept: Indexed | undefined): Indexed | undefined
 
 const read = (path: string): readonly Indexed[] => {
   try {
-    const [first = '', runs = ''] = readFileSync(path, 'utf8').split('\n')
+    const [first = '', runs = ''] = readRegular(path).toString().split('\n')
     const head = JSON.parse(first) as Head
     const isWhole = head.version === VERSION && head.sha256 === sha256(runs)
     return isWhole ? (JSON.parse(runs) as readonly Indexed[]) : []

@@ -1,13 +1,13 @@
 /** Reads a file that holds JSON of a known shape, and says in one line where it does not. */
 
-import { readFileSync } from 'node:fs'
 import type { z } from 'zod'
 import { refuseDeepNesting } from '../formats/rounded-numbers.ts'
+import { readRegular } from '../regular-file.ts'
 import { attempt, StoreError } from '../store.ts'
 
 /** @throws StoreError naming the file and the first field that is wrong */
 export const readJson = <T>(path: string, shape: z.ZodType<T>): T => {
-  const text = attempt(path, 'cannot be read', () => readFileSync(path, 'utf8'))
+  const text = attempt(path, 'cannot be read', () => readRegular(path).toString())
   const json: unknown = attempt(path, 'is not JSON', () => JSON.parse(text))
   const parsed = shape.safeParse(attempt(path, 'is damaged', () => refuseDeepNesting(json)))
   if (parsed.success) return parsed.data

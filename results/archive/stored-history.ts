@@ -1,9 +1,10 @@
 /** The history of a stored run with its numbers; one that cannot be read is missing and stops nothing. */
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { History } from '../../checkers/core/history/history.ts'
-import { FormatError, readHistory, readHistoryFrom } from '../formats/read.ts'
-import { attempt, files, StoreError } from '../store.ts'
+import { FormatError, readHistoryFrom, readRunHistory } from '../formats/read.ts'
+import { isMissingOrEmpty, readRegular } from '../regular-file.ts'
+import { files, StoreError } from '../store.ts'
 import type { Side } from './difference.ts'
 import { numbersOf } from './numbers.ts'
 import { readStored, type StoredRun } from './stored.ts'
@@ -12,13 +13,12 @@ import { readStored, type StoredRun } from './stored.ts'
 export const storedHistory = ({ folder, missing }: StoredRun) => {
   const path = join(folder, files.history)
   try {
-    if (existsSync(path) && statSync(path).size === 0)
+    if (existsSync(path) && isMissingOrEmpty(path))
       return without(missing, `${path}: the run ended before its first event`)
-    const { history, notes } = attempt(path, 'cannot be read', () => readHistory(path))
+    const { history, notes } = readRunHistory(path)
     return { history, numbers: numbersOf(history), missing: [...missing, ...notes] }
   } catch (error) {
-    const cause = error instanceof StoreError ? (error.cause ?? error) : error
-    if (cause instanceof FormatError) return before(path, cause, missing)
+    if (error instanceof FormatError) return before(path, error, missing)
     if (error instanceof StoreError) return without(missing, error.message)
     throw error
   }
@@ -28,7 +28,9 @@ export const storedHistory = ({ folder, missing }: StoredRun) => {
 const before = (path: string, { message }: FormatError, missing: readonly string[]) => {
   const [, line] = /^:(\d+): /.exec(message.slice(path.length)) ?? []
   if (line === undefined || statSync(path).size > PREFIX_BYTES) return without(missing, message)
-  const lines = readFileSync(path, 'utf8').split('\n', Number(line) - 1)
+  const lines = readRegular(path)
+    .toString()
+    .split('\n', Number(line) - 1)
   try {
     const { history } = readHistoryFrom(lines.join('\n'), path)
     const why = `${message}; what stands before it is shown`

@@ -4,6 +4,8 @@
  * in every error.
  */
 import { closeSync, openSync, readSync } from 'node:fs'
+import { openRegular } from '../regular-file.ts'
+import { attempt } from '../store.ts'
 import { HistoryAssembler } from './assembler.ts'
 import { edn } from './edn.ts'
 import { excerpt, type Format, type FormatName, type ReadOptions } from './format.ts'
@@ -25,8 +27,16 @@ export const recognise = (head: string): FormatName | undefined =>
   formats.find((format) => format.recognises(head))?.name
 
 /** Reads a history. @throws FormatError; errors of the file system as they come */
-export const readHistory = (path: string, options: ReadOptions = {}) => {
-  const file = openSync(path, 'r')
+export const readHistory = (path: string, options: ReadOptions = {}) =>
+  readAndClose(openSync(path, 'r'), path, options)
+
+/** Reads the history in a run's folder, where it must be a regular file. @throws FormatError, StoreError */
+export const readRunHistory = (path: string, options: ReadOptions = {}) => {
+  const file = attempt(path, 'cannot be read', () => openRegular(path))
+  return readAndClose(file, path, options)
+}
+
+const readAndClose = (file: number, path: string, options: ReadOptions) => {
   try {
     return readFrom((buffer, from, most) => readSync(file, buffer, from, most, null), path, options)
   } finally {

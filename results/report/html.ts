@@ -6,13 +6,16 @@
 import { attachmentBlocks } from './attachments.ts'
 import { contentPolicy, htmlPage, inline } from './html-page.ts'
 import { operationBlocks } from './operations/encode.ts'
+import type { PageFiles } from './page-build.ts'
 import { type PageInput, pageData } from './page-data.ts'
 import { pageFiles } from './page-files.ts'
+
+export const reportPolicy = (files: PageFiles): string => contentPolicy(files, ['worker-src blob:'])
 
 /** The page of a run, which may still be running. O(events); under 40 MB for a million operations. */
 export const htmlReport = async (input: PageInput): Promise<string> => {
   const files = await pageFiles()
-  const policy = contentPolicy(files, ['worker-src blob:'])
+  const policy = reportPolicy(files)
   const operations = operationBlocks(input.history)
   const logs = (input.logs ?? []).map(({ lines }) => `${JSON.stringify(lines)}\n`)
   const blocks: string[] = []

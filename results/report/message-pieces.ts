@@ -1,6 +1,7 @@
 /** Cuts the log of messages into pieces, so that a page reads only those that it shows. */
-import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { listRegular, readRegular } from '../regular-file.ts'
+import { attempt } from '../store.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
 
 export interface MessagePiece {
@@ -15,7 +16,8 @@ const PIECE_BYTES = 2 ** 20
 /** @param folder the `logs` folder of a run @returns no pieces if the run did not log its messages */
 export const readMessagePieces = (folder: string): readonly MessagePiece[] => {
   const path = join(folder, MESSAGE_LOG)
-  return existsSync(path) ? cutMessageLog(readFileSync(path)) : []
+  if (!listRegular(folder).includes(MESSAGE_LOG)) return []
+  return cutMessageLog(attempt(path, 'cannot be read', () => readRegular(path)))
 }
 
 export const cutMessageLog = (log: Buffer): readonly MessagePiece[] => {

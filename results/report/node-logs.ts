@@ -1,9 +1,9 @@
 /** Reads what the nodes of a run printed, as far as a page keeps it. */
 
-import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
 import { readEnd } from '../read-end.ts'
+import { listRegular } from '../regular-file.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { attempt } from '../store.ts'
 import { type LogLine, logExcerpt, type NodeLog, type Span } from './log-excerpt.ts'
@@ -22,13 +22,8 @@ export const nodeLogs = (
   { clockOrigin, startedAt }: RunRecord,
   spans: readonly Span[],
 ): readonly NodeLog[] => {
-  if (!existsSync(folder) || !statSync(folder).isDirectory()) return []
-  const names = attempt(folder, 'cannot be read', () =>
-    readdirSync(folder, { withFileTypes: true }),
-  )
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.log') && entry.name !== MESSAGE_LOG)
-    .map(({ name }) => name)
-    .toSorted()
+  const all = attempt(folder, 'cannot be read', () => listRegular(folder))
+  const names = all.filter((name) => name.endsWith('.log') && name !== MESSAGE_LOG)
   const linesMax = Math.min(LINES_MAX, Math.floor(ALL_LINES_MAX / Math.max(1, names.length)))
   const options = { origin: clockOrigin ?? startedAt, spans, linesMax }
   return names.map((name) => {

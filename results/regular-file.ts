@@ -1,0 +1,79 @@
+/**
+ * Opens files that somebody else may have made. A run's folder can come from a bug report: a symbolic link in it could
+ * copy a private file into a report, and a named pipe or a device would block its reader for ever.
+ */
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  type Stats,
+  statSync,
+} from 'node:fs'
+
+export interface FileRules {
+  /** For a file that the user has named, and that may be anywhere. */
+  readonly followsLinks?: boolean
+  readonly maxBytes?: number
+}
+
+/** A string in Node holds at most 512 MB, and parsing takes several times the size of the text. */
+const MAX_BYTES = 256 * 2 ** 20
+
+const describeKind = (stats: Stats): string => {
+  if (stats.isSymbolicLink()) return 'a symbolic link'
+  if (stats.isDirectory()) return 'a folder'
+  if (stats.isFIFO()) return 'a named pipe'
+  return stats.isSocket() ? 'a socket' : 'a device'
+}
+
+const requireRegular = (stats: Stats): void => {
+  if (!stats.isFile()) throw new Error(`expected a regular file, found ${describeKind(stats)}`)
+}
+
+/** @returns a descriptor for reading @throws for anything but a regular file; the message does not name the path */
+export const openRegular = (path: string, { followsLinks = false }: FileRules = {}): number => {
+  // Merely opening a device can have effects.
+  requireRegular(followsLinks ? statSync(path) : lstatSync(path))
+  // The flags and the second check cover a file that was swapped in between.
+  const { O_RDONLY, O_NONBLOCK, O_NOFOLLOW } = constants
+  const descriptor = openSync(path, O_RDONLY | O_NONBLOCK | (followsLinks ? 0 : O_NOFOLLOW))
+  try {
+    requireRegular(fstatSync(descriptor))
+    return descriptor
+  } catch (error) {
+    closeSync(descriptor)
+    throw error
+  }
+}
+
+/** The content of a regular file. @throws like `openRegular`, and for a file that is too large */
+export const readRegular = (path: string, rules: FileRules = {}): Buffer => {
+  const { maxBytes = MAX_BYTES } = rules
+  const descriptor = openRegular(path, rules)
+  try {
+    const { size } = fstatSync(descriptor)
+    if (size > maxBytes) throw new Error(`expected at most ${maxBytes} bytes, found ${size}`)
+    return readFileSync(descriptor)
+  } finally {
+    closeSync(descriptor)
+  }
+}
+
+/** The sorted names of the regular files in a folder; none if the folder is missing or is a link. */
+export const listRegular = (folder: string): readonly string[] =>
+  lstatSync(folder, { throwIfNoEntry: false })?.isDirectory()
+    ? readdirSync(folder, { withFileTypes: true })
+        .filter((entry) => entry.isFile())
+        .map(({ name }) => name)
+        .toSorted()
+    : []
+
+/** Whether a path is missing or an empty regular file. */
+export const isMissingOrEmpty = (path: string): boolean => {
+  const stats = lstatSync(path, { throwIfNoEntry: false })
+  return stats === undefined || (stats.isFile() && stats.size === 0)
+}
