@@ -15,6 +15,10 @@ export const composeSystem = z.strictObject({
   ...client,
   helpers: texts.exactOptional().describe('globs of further services to start'),
   port: z.int().min(1).max(65_535).exactOptional().describe('port for clients'),
+  allowCapabilities: texts.exactOptional().describe('capabilities that cap_add may grant'),
+  allowMounts: texts
+    .exactOptional()
+    .describe('mounts through which containers may reach sockets of the host'),
   name,
 })
 export type ComposeSystem = z.infer<typeof composeSystem>
@@ -50,6 +54,8 @@ export const systemOptionNames = {
   client: 'client',
   helpers: 'helper',
   port: 'port',
+  allowCapabilities: 'allow-capability',
+  allowMounts: 'allow-mount',
   name: 'name',
   askLeader: 'ask-leader',
   faultCommand: 'fault-command',
@@ -73,6 +79,11 @@ export const mapPaths = (system: UserSystem, move: (path: string) => string): Us
   if ('program' in system)
     return { ...system, program: system.program.split(' ').map(move).join(' ') }
   if ('hosts' in system) return system
-  const { compose, envFiles = [] } = system
-  return { ...system, compose: compose.map(move), envFiles: envFiles.map(move) }
+  const { compose, envFiles = [], allowMounts } = system
+  return {
+    ...system,
+    compose: compose.map(move),
+    envFiles: envFiles.map(move),
+    ...(allowMounts && { allowMounts: allowMounts.map(move) }),
+  }
 }

@@ -45,6 +45,16 @@ export const systemOptions = {
     summary: 'with --compose: port for clients, if the file names several ports or none',
     group: 'system',
   },
+  'allow-capability': {
+    ...text,
+    summary: 'with --compose: let cap_add grant this capability, such as NET_ADMIN',
+    repeats: 'option',
+  },
+  'allow-mount': {
+    ...text,
+    summary: 'with --compose: allow a mount that is outside the project or contains a socket',
+    repeats: 'option',
+  },
   name: { ...text, summary: 'name of your system in results; default: name of the file or folder' },
   'ask-leader': {
     type: 'flag',
@@ -83,7 +93,17 @@ export type SystemArguments = Arguments<typeof systemArgument & typeof systemOpt
 
 /** The options that go with each way to give a system. */
 const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>>> = {
-  compose: ['env-file', 'service', 'client', 'helper', 'port', 'name', 'ask-leader'],
+  compose: [
+    'env-file',
+    'service',
+    'client',
+    'helper',
+    'port',
+    'allow-capability',
+    'allow-mount',
+    'name',
+    'ask-leader',
+  ],
   program: ['name'],
   hosts: ['client', 'name', 'ask-leader', 'fault-command', 'heal-command', 'evidence-command'],
 }
@@ -162,7 +182,12 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     services: demand(splitLists(args.service), '--service GLOB'),
     client: demand(args.client, '--client NAME'),
     ...common,
-    ...withoutEmpty({ envFiles: args['env-file'], helpers: splitLists(args.helper) }),
+    ...withoutEmpty({
+      envFiles: args['env-file'],
+      helpers: splitLists(args.helper),
+      allowCapabilities: splitLists(args['allow-capability']),
+      allowMounts: args['allow-mount'],
+    }),
     ...defined({ port: args.port }),
   }
 }

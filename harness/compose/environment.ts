@@ -3,8 +3,9 @@
  * `--env-file` or `.env`. The used ones are remembered, because the command that repeats a run has to set them.
  */
 
-import { readFileSync } from 'node:fs'
+import { devNull } from 'node:os'
 import { ownValue } from '../../checkers/core/maps.ts'
+import { readRegular } from '../../results/regular-file.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { addSecretVariables } from '../secrets.ts'
 import { readVariables, type Values } from './dotenv.ts'
@@ -63,10 +64,15 @@ export class Environment {
   }
 }
 
+/** Far more than any compose file or file of variables has. */
+const MAX_BYTES = 16 * 2 ** 20
+
 /** @throws UsageError if a required file cannot be read */
 export const readText = (path: string, need: Need): string | undefined => {
+  // The usual way to say "no variables".
+  if (path === devNull) return ''
   try {
-    return readFileSync(path, 'utf8')
+    return readRegular(path, { followsLinks: true, maxBytes: MAX_BYTES }).toString()
   } catch (error) {
     if (need === 'optional' && (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new UsageError(`${path}: cannot be read: ${messageOf(error)}`)

@@ -57,6 +57,9 @@ export const imageOf = (file: ComposeFile, name: string): Image => {
   if (isRemote(folder)) throw file.wrong(path, `${folder}: expected a local folder`)
   if (text === undefined && !existsSync(resolve(folder, dockerfile)))
     throw file.wrong(path, `no Dockerfile at ${resolve(folder, dockerfile)}`)
+  // A named pipe among these would block the build.
+  for (const name of [dockerfile, `${dockerfile}.dockerignore`, '.dockerignore'])
+    readText(resolve(folder, name), 'optional')
   return {
     build: {
       folder,

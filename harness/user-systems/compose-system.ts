@@ -9,6 +9,7 @@ import type { Catalog } from '../catalog.ts'
 import { restarts } from '../compose/keys.ts'
 import { networkOf, remarkNetworks } from '../compose/networks.ts'
 import { ComposeFile } from '../compose/read.ts'
+import { type Consent, requireConsent } from '../compose/rights.ts'
 import { membersOf, replicasOf, type Selection, selectServices } from '../compose/select.ts'
 import { healthOf, imageOf, portsOf, specOf } from '../compose/spec.ts'
 import { remarkVolumes } from '../compose/volumes.ts'
@@ -21,7 +22,7 @@ import describeClients, { type ClientSide, findService } from './compose-clients
 import { portIn } from './login.ts'
 
 /** Services of a compose file as a system: `schism test --compose … --service … --client …`. */
-export interface ComposeSystem extends ClientChoice {
+export interface ComposeSystem extends ClientChoice, Consent {
   /** The compose files; later ones win. */
   readonly compose: readonly string[]
   /** Files of variables that replace the `.env` beside the first compose file. */
@@ -52,13 +53,18 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
   const { askLeader } = asked
   const data = { client: asked.client, ...defined({ askLeader }), services }
   const system = composed.system(describeClients(data, catalog))
+  const specs = new Map<string, NodeSpec>()
   for (const service of composed.participants) {
     const place = { service, node: service, participants: composed.participants }
     // Finds errors before anything runs.
     imageOf(file, service)
-    specOf(file, place, () => [])
+    specs.set(
+      service,
+      specOf(file, place, () => []),
+    )
     remarkVolumes(file, place)
   }
+  requireConsent(file, specs, asked)
   for (const service of selection.tested)
     if (!['no', 'false', undefined].includes(file.service(service).restart))
       file.remark(`restart is ignored: ${restarts}`, service)

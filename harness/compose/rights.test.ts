@@ -1,0 +1,66 @@
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { split } from 'shlex'
+import { afterAll, expect, test } from 'vitest'
+import { commandIn } from '../testing/command.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'rights-'))
+const cwd = join(root, 'p')
+for (const folder of ['p/sockets/deep', 'p/conf', 'p-outside'])
+  mkdirSync(join(root, folder), { recursive: true })
+const server = createServer().listen(join(cwd, 'sockets/deep/s'))
+await once(server, 'listening')
+symlinkSync('../p-outside', join(cwd, 'link'))
+execFileSync('mkfifo', [join(cwd, 'pipe')])
+afterAll(() => {
+  server.close()
+  rmSync(root, { recursive: true })
+})
+
+/** Exit code 253 means that the file was accepted: no engine answers. */
+const testService = (service: object, ...options: readonly string[]) => {
+  const services = { a: { image: 'a', ...service } }
+  const secrets = { socket: { file: 'sockets/deep/s' } }
+  writeFileSync(join(cwd, 'c.yml'), JSON.stringify({ services, secrets }))
+  return commandIn({ cwd })(...split('test --compose c.yml --service a --client redis'), ...options)
+}
+
+test.each([
+  [{ cap_add: ['SYS_ADMIN', 'cap_sys_ptrace'] }, /cap_add: SYS_ADMIN gives a container more/],
+  [{ cap_add: ['ALL'] }, /ALL gives/],
+  [{ volumes: ['./sockets:/s:ro'] }, /sockets\/deep\/s, a socket/],
+  [{ volumes: ['./sockets:/s:ro'], cap_add: ['SYS_ADMIN'] }, /SYS_ADMIN --allow-mount/],
+  [{ secrets: ['socket'] }, /sockets\/deep\/s, a socket/],
+  [{ volumes: ['../p-outside:/s:ro'] }, /outside the project/],
+  [{ volumes: ['./link:/s:ro'] }, /outside the project/],
+])('%j needs the options that its refusal prints', async (service, message) => {
+  const { exitCode, stderr } = await testService(service)
+  expect([exitCode, stderr]).toEqual([254, expect.stringMatching(message)])
+  const options = split(stderr.split(', add ')[1]!)
+  expect((await testService(service, ...options.slice(2))).exitCode).toBe(254)
+  expect((await testService(service, ...options)).exitCode).toBe(253)
+})
+
+test.each([
+  { cap_drop: ['ALL'], cap_add: ['CHOWN', 'CAP_SETUID'] },
+  { volumes: ['./conf:/conf:ro', './sockets:/copied'] },
+  { env_file: '/dev/null' },
+])('%j needs no consent', async (service) => {
+  expect((await testService(service)).exitCode).toBe(253)
+})
+
+test.each([
+  [{ env_file: 'pipe' }, 'a named pipe'],
+  [{ env_file: '/dev/zero' }, 'a device'],
+  [{ extends: { file: 'pipe', service: 'a' } }, 'a named pipe'],
+  [{ build: { context: '.', dockerfile: 'pipe' } }, 'a named pipe'],
+])('%j is refused instead of read for ever', async (service, kind) => {
+  expect(await testService(service)).toMatchObject({
+    exitCode: 254,
+    stderr: expect.stringContaining(`expected a regular file, found ${kind}`),
+  })
+})
