@@ -18,6 +18,7 @@ export { defineFault, defineSystem, defineTemplate, defineWorkload } from './def
 export { BrokenClient, DefiniteError, MalformedAnswer, Refused, UsageError } from './errors.ts'
 export { type ErrorName, errorCodes, isDefinite, refusal } from './node/message-errors.ts'
 export { programSpec } from './node/spec.ts'
+export { compilePattern, findPatternProblem } from './patterns.ts'
 export type * from './plugin/capabilities/abilities.ts'
 export type * from './plugin/capabilities/clocks.ts'
 export type * from './plugin/capabilities/disks.ts'

@@ -7,7 +7,9 @@ import { z } from 'zod'
 import {
   type Ability,
   type ClusterWith,
+  compilePattern,
   type Evidence,
+  findPatternProblem,
   planTargets,
   targets,
 } from '../harness/index.ts'
@@ -19,13 +21,13 @@ import {
   readStates,
 } from './shared/nodes.ts'
 
-const isPattern = (text: string): boolean => {
-  try {
-    return new RegExp(text) instanceof RegExp
-  } catch {
-    return false
-  }
-}
+const pattern = z
+  .string()
+  .min(1)
+  .superRefine((text, context) => {
+    const problem = findPatternProblem(text)
+    if (problem !== undefined) context.addIssue(problem)
+  })
 
 /** CPU time is read twice, this far apart: longer than an idle server sleeps between ticks. */
 const WATCH_MS = 150
@@ -35,7 +37,7 @@ export default defineNodeFault({
   schema: z.strictObject({
     targets,
     /** A regular expression for the command lines of the processes to stop. Absent: the whole node. */
-    process: z.string().min(1).refine(isPattern, 'expected a regular expression').exactOptional(),
+    process: pattern.exactOptional(),
   }),
   needs: ['processes'],
   needsFor: ({ process }): readonly Ability[] =>
@@ -59,9 +61,9 @@ export default defineNodeFault({
       ])
       return {}
     }
-    const pattern = new RegExp(process)
+    const expression = compilePattern(process)
     const found = (await listProcesses(cluster, nodes)).filter(({ command }) =>
-      pattern.test(command),
+      expression.test(command),
     )
     if (found.length === 0)
       throw new Error(`no process of ${nodes.join(', ')} matches ${JSON.stringify(process)}`)

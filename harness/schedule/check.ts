@@ -5,7 +5,8 @@
 import type { z } from 'zod'
 import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../results/schedule.ts'
 import { suggestion } from '../catalog.ts'
-import { messageOf, UsageError } from '../errors.ts'
+import { UsageError } from '../errors.ts'
+import { findPatternProblem } from '../patterns.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { describeUnknownTarget } from './targets.ts'
@@ -77,7 +78,7 @@ const checkTrigger = (
     refuse('.on: this system does not report its leader, so `leader-change` cannot be a trigger')
   if (trigger.on === 'log') {
     const { pattern, node, role } = trigger
-    const problem = patternProblem(pattern)
+    const problem = findPatternProblem(pattern)
     if (problem !== undefined) refuse(`.pattern: ${problem}`)
     const { members } = topology
     const unknown = [
@@ -91,15 +92,6 @@ const checkTrigger = (
     refuse(
       `.episode: unknown episode ${JSON.stringify(trigger.episode)}. Expected an index from 0 to ${episodes.length - 1} or a name: ${names.join(', ') || 'none'}`,
     )
-  }
-}
-
-const patternProblem = (pattern: string): string | undefined => {
-  try {
-    new RegExp(pattern)
-    return undefined
-  } catch (error) {
-    return messageOf(error)
   }
 }
 

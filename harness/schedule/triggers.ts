@@ -2,9 +2,11 @@
  * Detects the events that episodes wait for, in the run's history and in the nodes' output. A wait counts only events
  * after its start. Handling a client operation costs one comparison, because there are thousands a second.
  */
+
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode, Schedule, Trigger } from '../../results/schedule.ts'
+import { compilePattern } from '../patterns.ts'
 import type { PrintedLine } from '../plugin/capabilities/logs.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import { findAwaitedEpisode } from './times.ts'
@@ -74,7 +76,7 @@ export class Triggers {
       }
       case 'log': {
         const { pattern, node, role } = trigger
-        const expression = new RegExp(pattern)
+        const expression = compilePattern(pattern)
         const heard = nth(trigger.nth, came)
         const names = nodes
           .filter((one) => (node ?? one.name) === one.name && (role ?? one.role) === one.role)

@@ -1,0 +1,11 @@
+import { expect, test } from 'vitest'
+import { compilePattern, findPatternProblem } from './patterns.ts'
+
+test('a pattern that would backtrack without end is matched at once', () => {
+  const pattern = compilePattern('^(.+)+x$')
+  expect([pattern.test('a'.repeat(200)), pattern.test('aax')]).toEqual([false, true])
+})
+
+test('a pattern that needs backtracking is refused', () => {
+  expect(findPatternProblem('(a+)+\\1')).toMatch(/without lookarounds, backreferences/)
+})
