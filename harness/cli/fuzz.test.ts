@@ -1,0 +1,217 @@
+/**
+ * 20,000 mutated inputs go through the readers of options, plans, configurations, compose files and histories, up to the
+ * point where a run would start. Each must be accepted or refused, and soon: exit code 255 and hangs are bugs.
+ */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { split } from 'shlex'
+import { afterAll, expect, test } from 'vitest'
+import { stringify } from 'yaml'
+import { runsOf } from '../../checkers/testing/runs.ts'
+import { readHistoryFrom } from '../../results/formats/read.ts'
+import { writers } from '../../results/formats/write.ts'
+import { readRun } from '../../results/read-run.ts'
+import { parseParameter } from '../../results/run-parameters.ts'
+import { loadCatalog } from '../catalog.ts'
+import { makeCases } from '../ci/cases.ts'
+import { loadConfig } from '../ci/file.ts'
+import { classifyError } from '../classify-error.ts'
+import { UsageError } from '../errors.ts'
+import { planWorkload } from '../judge/plan-workload.ts'
+import { planRun } from '../run/plan.ts'
+import { makeRequest } from '../run/request.ts'
+import { mutatedArgv, mutatedData, mutatedText } from '../testing/mutations.ts'
+import { composeSystem } from '../user-systems/compose-system.ts'
+import { resolveSystem } from '../user-systems/resolve.ts'
+import type { Command } from './command.ts'
+import { commandsFor } from './commands.ts'
+import { replaceMaelstromOptions } from './maelstrom-options.ts'
+import { createParser } from './parser.ts'
+import { plugInOptionsOf } from './shared-options.ts'
+import { parseSystem } from './system-options.ts'
+
+const catalog = await loadCatalog()
+const folder = mkdtempSync(join(tmpdir(), 'schism-fuzz-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3')
+const readSample = (name: string): string => readFileSync(join(finding, name), 'utf8')
+const warn = (): void => {}
+
+const write = (name: string, text: string): string => {
+  writeFileSync(join(folder, name), text)
+  return join(folder, name)
+}
+
+/** Processor time for one input, ms. The usual one takes about 1 ms. */
+const MAX_MS = 3000
+
+const fuzz = async <T>(count: number, inputs: fc.Arbitrary<T>, read: (input: T) => unknown) => {
+  let [accepted, refused] = [0, 0]
+  const property = fc.asyncProperty(inputs, async (input) => {
+    const before = process.cpuUsage()
+    try {
+      await read(input)
+      accepted++
+    } catch (error) {
+      if (!['usage', 'malformed-input'].includes(classifyError(error).code)) throw error
+      refused++
+    }
+    expect(process.cpuUsage(before).user / 1000).toBeLessThan(MAX_MS)
+  })
+  await fc.assert(property, { numRuns: runsOf(count), endOnFailure: true })
+  // Otherwise the mutations would be too weak or too coarse to find anything.
+  expect(Math.min(accepted, refused)).toBeGreaterThan(runsOf(count) / 100)
+}
+
+const commandLines = [
+  'test raft --cluster sim -w set -f partition,kill --time-limit 3s --rate 30 --nodes 3 --seed 1',
+  'test etcd -o reads=serializable -t isolate-leader-then-heal:for=5 --version n1=3.5 --expect violation:stale',
+  'test --hosts n1=a:1,b:2 --client redis --name db --expect-latency p50=4ms --operation-timeout 1s',
+  'hunt raft --budget 1m --runs 5 --bug RA3 --jobs 2',
+  'replay latest --seeds 1..5 --stop-at 8s --check-timeout 5s',
+  'check a.edn --model cas-register --initial 0 --consistency causal --json',
+  'ci a.json --shard 1/3 --budget 10m --retries 1',
+].map((line) => split(line))
+
+const planTest: Command['run'] = async (args) => {
+  const system = await resolveSystem(parseSystem(args as never), { catalog, folder })
+  const { parameters } = args
+  const cluster = system.cluster?.name ?? 'docker'
+  const options = plugInOptionsOf(args as never)
+  planRun(makeRequest({ system, cluster, parameters, options, warn }), system.catalog)
+  return []
+}
+
+test('command lines', async () => {
+  const more = ['--', '-', '--x.y', '--no-seed', '--seed.a=1', '--__proto__', '-o', '=', '1e9h']
+  const inputs = fc.oneof(...commandLines.map((argv) => mutatedArgv(argv, more)))
+  await fuzz(200, inputs, async (argv) => {
+    const [command] = await commandsFor(argv[0])
+    const known = [{ ...command!, run: argv[0] === 'test' ? planTest : async () => [] }]
+    const signal = new AbortController().signal
+    const parser = createParser(replaceMaelstromOptions(argv), { known, signal, done: warn })
+    // yargs prepares the help text at every call, and wrapping it would take most of the time.
+    await parser.wrap(null).parseAsync()
+  })
+})
+
+// yargs is slow, so most values skip it.
+test('values of options', async () => {
+  const system = await resolveSystem('etcd', { catalog, folder })
+  const samples = {
+    timeLimitS: '1m30s',
+    rate: '30.5',
+    nodes: '3',
+    faults: 'partition,kill',
+    template: 'isolate-leader-then-heal:for=5',
+    systemVersion: 'n1=3.5,n2=3.4.23',
+    image: 'n1=a:1,b',
+    promise: 'sequential',
+    expect: 'violation:stale,lost',
+    expectLatency: 'p50=4ms,max=1s',
+  } as const
+  const names = Object.keys(samples) as readonly (keyof typeof samples)[]
+  const inputs = fc.oneof(
+    ...names.map((name) => fc.tuple(fc.constant(name), mutatedText(samples[name]))),
+  )
+  await fuzz(7500, inputs, ([name, text]) => {
+    const parsed = parseParameter(name, text)
+    if ('problem' in parsed) throw new UsageError(parsed.problem)
+    const parameters = { [name]: parsed.value }
+    planRun(makeRequest({ system, cluster: 'docker', parameters, options: {}, warn }), catalog)
+  })
+})
+
+const schedule = {
+  quiet: [{ at: 4, for: 0.5 }],
+  episodes: [
+    { name: 'a', at: 0.1, for: 1, fault: 'partition', plan: { shape: 'isolate', targets: ['n1'] } },
+    { when: { on: 'healed', episode: 'a' }, for: 1, fault: 'kill', plan: { targets: 'leader' } },
+    { when: { on: 'log', pattern: 'a+' }, for: 1, fault: 'pause', plan: { targets: 'one' } },
+  ],
+  calls: [{ at: 0.1, thread: 0, f: 'cas', key: 1, value: [1, 2] }],
+}
+const oddInPlans = ['n9', 'leader', 'commands', 'vm', 'set', '(', './a.ts', 99_999, 86_400]
+
+test('plans and findings', async () => {
+  const system = await resolveSystem('raft', { catalog, folder })
+  const plan = { ...JSON.parse(readSample('plan.json')), workload: 'register', timeLimitS: 5 }
+  const samples = [schedule, { ...plan, schedule }]
+  const inputs = fc.oneof(...samples.map((sample) => mutatedData(sample, oddInPlans)))
+  await fuzz(2200, inputs, (text) => {
+    const planFile = write('plan.json', text)
+    const input = { system, cluster: 'sim', parameters: {}, options: {}, planFile, warn } as const
+    planRun(makeRequest(input), catalog)
+  })
+})
+
+test('records of runs', async () => {
+  const run = { ...readRun(finding), workload: 'register', options: {}, timeLimitS: 5, schedule }
+  await fuzz(1500, mutatedData(run, oddInPlans), (text) => {
+    write('run.json', text)
+    const again = planRun(readRun(folder), catalog)
+    planWorkload(again, catalog.workloads.get(again.workload)!)
+  })
+})
+
+test('configurations', async () => {
+  mkdirSync(join(folder, 'findings'))
+  const hosts = { hosts: ['n1=a:1'], client: 'redis', promise: 'linearizable' }
+  const config = {
+    budget: '10m',
+    findings: 'findings',
+    jobs: 2,
+    cluster: 'auto',
+    runs: [
+      { system: 'raft', workload: 'set', faults: 'kill', timeLimit: '3s', options: { bug: 'RA3' } },
+      { system: [hosts], seeds: [1], nodes: 1, rate: [10], expect: 'violation' },
+    ],
+  }
+  await fuzz(2300, mutatedData(config, ['sim', '0s', '1e9h', './a.ts', 'a:b']), async (text) => {
+    const { path: source, ...loaded } = await loadConfig(write('schism.config.json', text))
+    await makeCases({ ...loaded, source, catalog, hasEngine: true, warn })
+  })
+})
+
+test('compose files', async () => {
+  write('more.env', 'B="2 $A"\n')
+  const project = {
+    services: {
+      a: {
+        extends: 'b',
+        command: 'serve --port $PORT',
+        env_file: 'more.env',
+        volumes: ['data:/data', './more.env:/e:ro'],
+        cap_add: ['CHOWN'],
+        secrets: ['s'],
+        depends_on: ['b'],
+      },
+      b: { image: 'a', ports: ['1:1'], environment: ['A=1'] },
+    },
+    secrets: { s: { file: 'more.env' } },
+  }
+  const more = ['.', 'c.yml', 'more.env/x', '/dev/zero', '/run:/x:ro', '${', '1-99999', 'a', 'b']
+  await fuzz(800, mutatedData(project, more, stringify), (text) => {
+    composeSystem(
+      { compose: [write('c.yml', text)], services: ['a'], client: 'redis' },
+      catalog,
+      {},
+    )
+  })
+})
+
+test('histories', async () => {
+  const lines = readSample('history.jsonl').trimEnd().split('\n').slice(0, 12)
+  const events = lines.map((line) => JSON.parse(line))
+  const { history } = readHistoryFrom(lines.join('\n'), 'sample')
+  const toLines = (data: unknown) =>
+    (data as unknown[]).map((one) => JSON.stringify(one)).join('\n')
+  const inputs = fc.oneof(
+    mutatedData(events, ['ok', 'info', 'nemesis'], toLines),
+    mutatedData(events, ['ok', 'info', 'nemesis']),
+    mutatedText([...writers.edn(history)].join('')),
+  )
+  await fuzz(5500, inputs, (text) => readHistoryFrom(text, 'history'))
+})
