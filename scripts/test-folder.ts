@@ -9,5 +9,6 @@ import { join } from 'node:path'
 export default (): (() => void) => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-tests-'))
   process.env.TMPDIR = folder
+  process.env.XDG_STATE_HOME = join(folder, 'state')
   return () => rmSync(folder, { recursive: true, force: true })
 }

@@ -22,6 +22,7 @@ import { findViolation, type Violation } from '../minimize/violation.ts'
 import { oneAtATime } from '../promises.ts'
 import { planRun } from '../run/plan.ts'
 import { specifyFinding } from '../run/request.ts'
+import { listCode, listTextOptions, requireTrust } from '../run/trust.ts'
 import { Findings } from './findings.ts'
 import { addPoint, countRuns, describeProgress, measureRate } from './record.ts'
 
@@ -192,6 +193,10 @@ export class Campaign {
         options: { ...Object.fromEntries(drawn), ...hunt.options },
         seed: record.nextSeed++,
       }
+      // The record may come from anywhere, such as the cache of a CI job.
+      const { workload, schedule } = spec
+      const code = workload === hunt.workload ? [] : listCode(defined({ workload, schedule }))
+      requireTrust(CAMPAIGN_FILE, [...code, ...listTextOptions(request, catalog, hunt.options)], {})
       return planRun(request, catalog)
     } catch (error) {
       if (!(error instanceof UsageError)) throw error

@@ -4,15 +4,17 @@ import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { findingFiles, listFindings } from '../../results/finding.ts'
 import { formatReplayCommand } from '../../results/report/console.ts'
-import type { SystemSpec } from '../../results/run.ts'
+import type { RunRecord, SystemSpec } from '../../results/run.ts'
 import { tally } from '../../results/tally.ts'
 import { mapPaths, type UserSystem } from '../../results/user-system.ts'
+import type { Catalog } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import { withOwnWorkloads } from '../judge/own-workloads.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 import { isSeeded } from '../minimize/finding.ts'
 import { planRun } from '../run/plan.ts'
 import { findDifferences, readFinding, specifyFinding } from '../run/request.ts'
+import { formatCode, listCode, listTextOptions } from '../run/trust.ts'
 import { type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
 import { type Case, type CaseContext, chooseCaseCluster, withPlace } from './case.ts'
 import { makeEntryCases } from './entry.ts'
@@ -41,7 +43,7 @@ export const makeCases = async (context: CaseContext): Promise<readonly Case[]> 
   const found: Case[] = []
   for (const folder of listFindingFolders(context))
     await withPlace(`${source}: ${folder}`, async () => {
-      found.push(await makeFindingCase(folder, own, context))
+      found.push(await makeFindingCase(folder, own, cases, context))
     })
   return withUniqueNames([...found, ...cases])
 }
@@ -79,9 +81,10 @@ const movePaths = (given: UserSystem, resolvePath: CaseContext['resolvePath']): 
 const makeFindingCase = async (
   folder: string,
   own: ReadonlyMap<string, ResolvedSystem>,
+  entries: readonly Case[],
   context: CaseContext,
 ): Promise<Case> => {
-  const plan = readFinding(join(folder, findingFiles.plan))
+  const plan = readFinding(join(folder, findingFiles.plan), { followsLinks: false })
   if (plan === undefined) throw new UsageError('not a finding')
   const system =
     own.get(plan.system) ??
@@ -97,6 +100,7 @@ const makeFindingCase = async (
     ...(isSeeded(plan) && { expect: [anomaly, ...others].join(',') }),
   }
   const run = planRun(request, catalog)
+  requireConfigured(run, entries, catalog)
   return {
     name: `finding ${plan.system} ${basename(folder)}`,
     place: folder,
@@ -115,6 +119,18 @@ const requireName = ({ system, userSystem }: SystemSpec): string => {
   throw new UsageError(
     `this is a finding of your own system ${system}: add an entry with that name to "runs"`,
   )
+}
+
+/** A finding can also bring code in an image, in commands for the nodes, or in an option. */
+const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Catalog): void => {
+  const format = (spec: RunRecord) =>
+    [...listCode(spec), ...listTextOptions(spec, catalog)].map(formatCode)
+  const named = entries.flatMap((one) => (one.run.system === run.system ? format(one.run) : []))
+  const missing = format(run).filter((code) => !named.includes(code))
+  if (missing.length > 0)
+    throw new UsageError(
+      `this finding runs code that the configuration does not name (${missing.join(' ')}): if you trust it, add an entry of ${run.system} with it to "runs"`,
+    )
 }
 
 /** Appends the place, and if necessary a number, to names that occur more than once. */

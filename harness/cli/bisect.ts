@@ -39,6 +39,7 @@ export const bisectCommand = defineCommand({
   command: 'bisect <run>',
   describe: 'find the first release, image or git commit that shows the violation of a run',
   positional: recordedArgument,
+  parameters: { image: 'as recorded' },
   options,
   examples: [
     ['bisect latest', 'the first release of the system that shows the last violation'],
@@ -46,7 +47,7 @@ export const bisectCommand = defineCommand({
     ['bisect findings/my-db/lost --commits v1.0..main --build make', 'the commit that caused it'],
   ],
   async run(args, signal) {
-    const recorded = await openRecorded(args)
+    const recorded = await openRecorded('bisect', args)
     const { run: spec, anomaly } = recorded
     if (anomaly === undefined)
       throw new UsageError(

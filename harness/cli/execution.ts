@@ -7,6 +7,7 @@ import type { Executor } from '../executor/executor.ts'
 import { withLocalExecutor } from '../executor/local.ts'
 import type { Coordinator } from '../queue/coordinator.ts'
 import { Progress } from '../run/progress.ts'
+import { rememberCode } from '../run/trust.ts'
 import { type Arguments, warn } from './command.ts'
 import {
   checkLimitsOf,
@@ -21,7 +22,7 @@ export const executionOptions = { ...jobsOption, ...queueOption, ...checkOptions
 export interface Session {
   /** The command, for the messages of workers. */
   readonly title: string
-  /** Some runs that stand for all: their backends, and the files that they need. */
+  /** Some runs that stand for all: their backends, and the files that they need. The user has chosen all their code. */
   readonly runs: readonly (SystemSpec & { readonly cluster: ClusterName })[]
   /** Folder of all runs. */
   readonly store: string
@@ -61,6 +62,7 @@ export const withExecution = <T>(
       `--${address === undefined ? 'jobs' : 'queue'}: cannot be combined with --hosts, because runs would disturb each other`,
     )
   openStore(store)
+  rememberCode(runs)
   const printLine = (line: string): void => progress.printLine(line)
   const options = { store, limits: checkLimitsOf(args), jobs: args.jobs, printLine }
   return withLocalExecutor(options, async (local) => {

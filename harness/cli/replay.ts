@@ -18,18 +18,11 @@ import { createProgress, withExecution } from './execution.ts'
 import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
 import { branch, lookInside, machineOptions, parseStop } from './replay-machine.ts'
 import { type Review, repetitionOptions, runAndReport } from './run-jobs.ts'
-import {
-  parseSeeds,
-  plugInOptions,
-  plugInOptionsOf,
-  seedsOption,
-  storeOf,
-} from './shared-options.ts'
+import { parseSeeds, seedsOption, storeOf } from './shared-options.ts'
 
 const AS_RECORDED = 'as recorded'
 
 const options = {
-  ...plugInOptions,
   control: {
     type: 'flag',
     summary: 'for a known bug: run the version that does not have it',
@@ -71,13 +64,12 @@ export const replayCommand = defineCommand({
   async run(args, signal) {
     const mode = checkMode(args)
     const stop = parseStop(args)
-    const { expect, ...parameters } = args.parameters
+    const { expect, image: _, ...parameters } = args.parameters
     const changes = {
       ...parameters,
-      options: plugInOptionsOf(args),
       isControl: args.control ?? false,
     }
-    const recorded = await openRecorded(args, changes)
+    const recorded = await openRecorded('replay', args, changes)
     const run = { ...recorded.run, ...defined({ expect }) }
     if ((mode === 'stop-at' || mode === 'branch') && run.cluster !== 'vm')
       throw new UsageError(

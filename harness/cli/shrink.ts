@@ -1,6 +1,8 @@
 /** `schism shrink`: minimizes the violation of any run, and stores the smallest run as a finding. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { readJson } from '../../results/archive/read-json.ts'
+import { defined } from '../../results/defined.ts'
 import {
   type Conclusion,
   conclude,
@@ -23,7 +25,6 @@ import { findViolation, type Violation } from '../minimize/violation.ts'
 import { listNearbyRuns } from '../replay/nearby-runs.ts'
 import type { Recorded } from '../replay/recorded.ts'
 import { backends } from '../run/backends.ts'
-import { readJson } from '../schedule/read.ts'
 import { defineCommand, printJson } from './command.ts'
 import { createProgress, withExecution } from './execution.ts'
 import { describeMinimized, minimizedDocument } from './minimized.ts'
@@ -34,7 +35,7 @@ export const shrinkCommand = defineCommand({
   command: 'shrink <run>',
   describe: 'minimize the violation of a run to a finding; exits with 1 like that run',
   positional: recordedArgument,
-  parameters: { cluster: 'where the run took place' },
+  parameters: { cluster: 'where the run took place', image: 'as recorded' },
   options: {
     ...minimizeOptions,
     budget: { ...budgetOption, usually: 'as for a hunt; it limits the search for the violation' },
@@ -49,7 +50,7 @@ export const shrinkCommand = defineCommand({
   ],
   interrupted: 'interrupted: keeping the smallest run so far',
   async run(args, signal) {
-    const recorded = await openRecorded(args, { cluster: args.parameters.cluster })
+    const recorded = await openRecorded('shrink', args, { cluster: args.parameters.cluster })
     const { run, found, anomaly } = recorded
     if (anomaly === undefined)
       throw new UsageError(
@@ -95,7 +96,7 @@ export const shrinkCommand = defineCommand({
 
 /** The violation in the stored files. A simulation is quicker to repeat, which also shows that it still fails. */
 const readViolation = async (
-  { folder, cluster }: Recorded,
+  { folder, cluster, run: trusted }: Recorded,
   anomaly: string,
   limits: CheckLimits,
 ): Promise<Violation | undefined> => {
@@ -103,8 +104,11 @@ const readViolation = async (
   if (![files.run, files.history, EXECUTED].every((name) => existsSync(join(folder, name))))
     return undefined
   const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
-  const executed = executedSchedule.parse(readJson(join(folder, EXECUTED)))
-  return findViolation({ ...judged, folder, run: readRun(folder), executed, tookMs: 0 }, anomaly)
+  const executed = readJson(join(folder, EXECUTED), executedSchedule)
+  // The minimizer executes variants of this run. Beside a finding, nobody has checked the code that run.json names.
+  const { id, startedAt, clockOrigin, environment } = readRun(folder)
+  const run = { ...trusted, id, startedAt, environment, ...defined({ clockOrigin }) }
+  return findViolation({ ...judged, folder, run, executed, tookMs: 0 }, anomaly)
 }
 
 /** Runs of the same specification, each with another seed, after which the violation counts as not reproduced. */

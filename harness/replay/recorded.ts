@@ -1,6 +1,7 @@
 /** Turns a stored run, a finding or a known bug into a specification, so that it can be executed again. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { readStored } from '../../results/archive/stored.ts'
 import { defined } from '../../results/defined.ts'
 import { type KnownBug, specifyKnownBug } from '../../results/known-bug.ts'
@@ -8,9 +9,18 @@ import { readRun } from '../../results/read-run.ts'
 import type { RunRecord, SystemSpec } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import { files } from '../../results/store.ts'
+import type { UserSystem } from '../../results/user-system.ts'
 import { UsageError } from '../errors.ts'
+import { looksLikeFile } from '../judge/user-file.ts'
 import { planRun } from '../run/plan.ts'
 import { findDifferences, type RunRequest, readFinding, specifyFinding } from '../run/request.ts'
+import {
+  type CodeSpec,
+  hasOwnVariables,
+  listCode,
+  listTextOptions,
+  requireTrust,
+} from '../run/trust.ts'
 import { chooseCluster, loadSystem, type ResolvedSystem } from '../user-systems/resolve.ts'
 import type { FoundRun } from './find-run.ts'
 
@@ -18,13 +28,20 @@ import type { FoundRun } from './find-run.ts'
 export interface Changes {
   readonly cluster?: ClusterName | undefined
   readonly systemVersion?: string | undefined
-  readonly image?: string | undefined
   readonly promise?: string | undefined
   readonly options?: RunRequest['options']
-  /** The file of the user's workload. It is loaded only if the user names it again. */
-  readonly workloadFile?: string | undefined
   /** For a known bug: run the version without it. */
   readonly isControl?: boolean
+}
+
+/** The code that the user names on the command line. It takes the place of the code that the run names. */
+export interface NamedCode {
+  /** The command without that code, for the message that asks for it. */
+  readonly command: string
+  /** A program is described together with the run's workload. */
+  readonly system?: (workload: string) => UserSystem
+  readonly workload?: string
+  readonly image?: string
 }
 
 export interface Recorded {
@@ -39,26 +56,31 @@ export interface Recorded {
   readonly folder?: string
   /** The type of the anomaly that it showed; absent if it had no violation. */
   readonly anomaly?: string
-  /** What has changed in schism since a finding was saved, one line each. */
+  /** What has changed in schism since a finding was saved, and what else differs, one line each. */
   readonly differences: readonly string[]
 }
 
-/** Loads the run and its system. @throws UsageError, StoreError */
-export const loadRecorded = async (stored: FoundRun, changes: Changes = {}): Promise<Recorded> => {
-  const { workloadFile, options = {}, isControl = false, cluster: asked, ...parameters } = changes
+/** Loads the run and its system. @throws UsageError, also for code that the user has not chosen; StoreError */
+export const loadRecorded = async (
+  stored: FoundRun,
+  changes: Changes,
+  named: NamedCode,
+): Promise<Recorded> => {
+  const { options = {}, isControl = false, cluster: asked, ...parameters } = changes
   if (isControl && !('knownBug' in stored))
     throw new UsageError('--control: only works with a known bug')
   const source =
     'knownBug' in stored ? readKnownBug(stored.knownBug, isControl) : readFolder(stored)
-  const { system, userSystem, variables } = source.system
-  if (source.system.workloadFile === undefined && workloadFile !== undefined)
-    throw new UsageError(`--workload ${workloadFile}: the run has no workload of your own`)
-  const found = await loadSystem({ system, ...defined({ userSystem, variables, workloadFile }) })
-  const { workloadFile: _, expect: __, ...request } = source.specify(found)
-  if (source.system.workloadFile !== undefined && workloadFile === undefined)
-    throw new UsageError(
-      `the run has a workload of your own: add --workload ${source.system.workloadFile}`,
-    )
+  requireTrust(source.place, listCode(source.code), named, named.command)
+  const chosen = chooseSystem(source.code, named)
+  const found = await loadSystem(chosen)
+  const { userSystem, variables, workloadFile, expect, ...recorded } = source.specify(found)
+  const request = {
+    ...recorded,
+    ...defined({ image: named.image, workload: chosen.workloadFile }),
+  }
+  const texts = listTextOptions({ ...source.code, ...found.spec }, found.catalog, options)
+  requireTrust(source.place, texts, {})
   const cluster = await chooseCluster(found, request.machine ? 'vm' : request.cluster, () => true)
   const run = planRun(
     {
@@ -75,43 +97,89 @@ export const loadRecorded = async (stored: FoundRun, changes: Changes = {}): Pro
     run,
     cluster,
     isChanged:
-      run.cluster !== cluster || Object.keys({ ...defined(parameters), ...options }).length > 0,
+      run.cluster !== cluster ||
+      !isDeepStrictEqual(listCode(run), listCode({ ...recorded, ...source.code })) ||
+      Object.keys({ ...defined(parameters), ...options }).length > 0,
     ...('folder' in stored && { folder: stored.folder }),
     ...defined({ anomaly: source.anomaly }),
-    differences: source.findDifferences?.(found) ?? [],
+    differences: [
+      ...(source.findDifferences?.(found) ?? []),
+      ...noteIgnoredVariables(source.code, chosen),
+    ],
   }
 }
 
+/** The system and the file of the workload: those that the user names, or else those of the run. @throws UsageError */
+const chooseSystem = (code: Source['code'], named: NamedCode): SystemSpec => {
+  const { system, workload = '' } = code
+  if (
+    named.workload !== undefined &&
+    named.workload !== workload &&
+    code.workloadFile === undefined
+  )
+    throw new UsageError(`--workload ${named.workload}: the run has no workload of your own`)
+  if (code.workloadFile !== undefined && !looksLikeFile(named.workload ?? code.workloadFile))
+    throw new UsageError(`--workload ${named.workload ?? code.workloadFile}: expected a file`)
+  if (named.system !== undefined && !listCode(code).some(({ kind }) => kind === 'system'))
+    throw new UsageError(
+      `the run tests ${system}, which comes with schism: expected no system of your own`,
+    )
+  const userSystem = named.system?.(workload) ?? code.userSystem
+  const workloadFile = code.workloadFile && (named.workload ?? code.workloadFile)
+  const spec = { system, ...defined({ userSystem, workloadFile }) }
+  const withVariables = { ...spec, ...defined({ variables: code.variables }) }
+  return hasOwnVariables(withVariables) ? withVariables : spec
+}
+
+const noteIgnoredVariables = (recorded: SystemSpec, chosen: SystemSpec): readonly string[] => {
+  const names = Object.keys(recorded.variables ?? {}).join(', ')
+  if (names === '' || chosen.variables !== undefined) return []
+  return [`its variables (${names}) are taken from your environment, not from the run`]
+}
+
 interface Source {
-  readonly system: SystemSpec
+  /** For messages. */
+  readonly place: string
+  /** The code that needs trust. A known bug has none, because it comes with schism. */
+  readonly code: CodeSpec & SystemSpec
   readonly anomaly: string | undefined
   specify(found: ResolvedSystem): RunRequest
   findDifferences?(found: ResolvedSystem): readonly string[]
 }
 
 const readKnownBug = (bug: KnownBug, isControl: boolean): Source => ({
-  system: { system: bug.system },
+  place: bug.title,
+  code: { system: bug.system },
   anomaly: bug.anomaly,
   specify: () => ({ ...specifyKnownBug(bug, isControl), cluster: 'docker', seed: 1 }),
 })
 
 const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>): Source => {
-  const run = existsSync(join(folder, files.run)) && !planFile ? readRun(folder) : undefined
+  const runFile = join(folder, files.run)
+  const run = existsSync(runFile) && !planFile ? readRun(folder) : undefined
   if (run !== undefined)
     return {
-      system: run,
+      place: runFile,
+      code: run,
       anomaly: readStored(folder).verdict?.anomalies[0]?.type,
-      specify: () => run,
+      // As a plan file, it has its calls checked.
+      specify: () => ({ ...run, planFile: runFile }),
     }
-  const plan = planFile === undefined ? undefined : readFinding(planFile)
+  const plan = planFile === undefined ? undefined : readFinding(planFile, { followsLinks: false })
   if (plan === undefined)
     throw new UsageError(`${planFile ?? folder}: expected a run (${files.run}) or a finding`)
   // A finding does not keep the values of variables, but its run in the store does.
   const { variables } = readStored(folder).run ?? {}
+  // The user may have given the system another name.
+  const planFor = ({ spec }: ResolvedSystem) => ({ ...plan, system: spec.system })
   return {
-    system: { ...plan, ...defined({ variables }) },
+    place: planFile!,
+    code: { ...plan, ...defined({ variables }) },
     anomaly: plan.violates.anomaly,
-    specify: ({ catalog }) => ({ ...specifyFinding(plan, catalog), ...defined({ planFile }) }),
-    findDifferences: ({ catalog }) => findDifferences(plan, catalog),
+    specify: (found) => ({
+      ...specifyFinding(planFor(found), found.catalog),
+      ...defined({ planFile }),
+    }),
+    findDifferences: (found) => findDifferences(planFor(found), found.catalog),
   }
 }

@@ -7,6 +7,7 @@ import { randomInt } from 'node:crypto'
 import { describeDefault } from '../../checkers/core/options.ts'
 import { defined } from '../../results/defined.ts'
 import { type FindingPlan, findingPlan, findingSpec } from '../../results/finding.ts'
+import type { FileRules } from '../../results/regular-file.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { type ClusterName, LARGEST_SEED, type RunParameters } from '../../results/run-parameters.ts'
 import { type Catalog, find } from '../catalog.ts'
@@ -15,6 +16,7 @@ import { formatFirstIssue } from '../schedule/check.ts'
 import { readJson } from '../schedule/read.ts'
 import { version } from '../version.ts'
 import { backends } from './backends.ts'
+import { listCode, listTextOptions, requireTrust } from './trust.ts'
 
 /** A specification in which everything is optional that has a default or follows from the seed. */
 export interface RunRequest extends Partial<RunSpec> {
@@ -55,6 +57,12 @@ export const makeRequest = (input: RequestInput): RunRequest => {
   for (const line of finding === undefined ? [] : findDifferences(finding, catalog))
     warn(`${planFile}: ${line}`)
   const { schedule: _, ...replayed } = finding ? specifyFinding(finding, catalog) : { schedule: [] }
+  if (finding !== undefined) {
+    // The system and the file of a workload always come from the user.
+    const { image, workload, schedule } = finding
+    const code = listCode(defined({ image, workload, schedule }))
+    requireTrust(planFile!, [...code, ...listTextOptions(finding, catalog, options)], parameters)
+  }
   return {
     seed: seed ?? randomInt(LARGEST_SEED),
     ...system.cluster?.defaults?.(parameters),
@@ -79,7 +87,7 @@ export const nameSchedule = (
   throw new UsageError(`${one} and ${other} cannot be combined: choose one`)
 }
 
-/** The run of a finding, without the code that it names: the caller decides which system to load. */
+/** The run of a finding, without the files that it names. The caller decides on these, and on the rest of its code: see `trust.ts`. */
 export const specifyFinding = (plan: FindingPlan, catalog: Catalog): RunRequest => {
   const { userSystem: _, workloadFile: __, ...spec } = findingSpec.parse(plan)
   return { ...spec, options: selectKnownOptions(plan, catalog) }
@@ -88,8 +96,8 @@ export const specifyFinding = (plan: FindingPlan, catalog: Catalog): RunRequest 
 /**
  * Reads a finding; undefined if the file is a plan of another kind. @throws UsageError naming the file and the place
  */
-export const readFinding = (file: string): FindingPlan | undefined => {
-  const found = readJson(file)
+export const readFinding = (file: string, rules?: FileRules): FindingPlan | undefined => {
+  const found = readJson(file, rules)
   if (typeof found !== 'object' || found === null || !('violates' in found)) return undefined
   const result = findingPlan.safeParse(found)
   if (!result.success) throw new UsageError(`${file}: ${formatFirstIssue(result.error)}`)

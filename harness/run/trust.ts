@@ -1,0 +1,139 @@
+/**
+ * Decides whether the code that a file names may run. A run, a finding or a plan may come from anywhere, so its code runs
+ * only if the user names it now, or has run exactly that code from the same folder before.
+ *
+ * The memory of earlier commands is in the user's home, one empty file for each digest. Nothing in a run's folder or in
+ * the store counts, because whoever sends a folder can write anything into it.
+ */
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { quote } from 'shlex'
+import { ownValue } from '../../checkers/core/maps.ts'
+import type { RunSpec, SystemSpec } from '../../results/run.ts'
+import { formatSystem } from '../../results/user-system.ts'
+import type { Catalog } from '../catalog.ts'
+import { failuresOf, UsageError } from '../errors.ts'
+import { looksLikeFile } from '../judge/user-file.ts'
+import type { WorkloadName } from '../plugin/names.ts'
+
+/** The fields of a specification that can name code. */
+export type CodeSpec = Partial<
+  SystemSpec & Pick<RunSpec, 'image' | 'workload' | 'schedule' | 'options'>
+>
+
+/** Something that runs and that does not come with schism. */
+export interface Code {
+  readonly kind: 'system' | 'image' | 'workload' | 'option'
+  /** The arguments that name it on the command line. */
+  readonly argv: readonly string[]
+  /** What else decides what it does. */
+  readonly content?: unknown
+}
+
+/** This workload sends the calls of a plan to the nodes as they are, and a statement can start a program there. */
+const COMMANDS: WorkloadName = 'commands'
+
+export const listCode = (spec: CodeSpec): readonly Code[] => {
+  const { system = '', userSystem = system, workloadFile, workload, image, schedule } = spec
+  const code: Code[] = []
+  if (typeof userSystem !== 'string') code.push({ kind: 'system', argv: formatSystem(userSystem) })
+  else if (looksLikeFile(userSystem)) code.push({ kind: 'system', argv: ['--system', userSystem] })
+  if (image !== undefined) code.push({ kind: 'image', argv: ['--image', image] })
+  if (workloadFile !== undefined)
+    code.push({ kind: 'workload', argv: ['--workload', workloadFile] })
+  if (workload === COMMANDS)
+    code.push({ kind: 'workload', argv: ['--workload', COMMANDS], content: schedule?.calls })
+  return code
+}
+
+const optionAsCode = ([name, value]: readonly [string, string]): Code => ({
+  kind: 'option',
+  argv: ['--option', `${name}=${value}`],
+})
+
+/**
+ * The options that hold free text, which a user's plug-in may put into a command. They are known only once it is loaded.
+ * @param given the options that the user has set, which replace those of the specification
+ */
+export const listTextOptions = (
+  { system = '', workload = '', options = {} }: CodeSpec,
+  catalog: Catalog,
+  given: RunSpec['options'] = {},
+): readonly Code[] => {
+  const declared = {
+    ...catalog.systems.get(system)?.options,
+    ...catalog.workloads.get(workload)?.options,
+  }
+  return Object.entries(options)
+    .filter(([name, value]) => {
+      const option = ownValue(declared, name)
+      return option?.type === 'text' && value !== option.default && !Object.hasOwn(given, name)
+    })
+    .map(optionAsCode)
+}
+
+/** Control characters, and marks that change the direction of text: a terminal would not show what such a command does. */
+const INVISIBLE = /[\p{Cc}\p{Cf}]/u
+
+export const formatCode = ({ argv }: Code): string =>
+  argv.some((word) => INVISIBLE.test(word))
+    ? `${argv[0]} (not shown, because it has invisible characters)`
+    : argv.map(quote).join(' ')
+
+const memoryFolder = (): string =>
+  resolve(process.env.XDG_STATE_HOME || join(homedir(), '.local/state'), 'schism/trusted')
+
+/** The time of birth tells the project's folder from a later one at the same path. */
+const markerOf = (what: unknown): string => {
+  const text = JSON.stringify([process.cwd(), statSync('.').birthtimeMs, what])
+  return join(memoryFolder(), createHash('sha256').update(text).digest('hex'))
+}
+
+const variablesOf = ({ system = '', userSystem = system, variables }: CodeSpec) => ({
+  argv: formatSystem(userSystem),
+  variables,
+})
+
+/** Remembers the code of runs that the user has asked for. Without a writable home, the user must name it again. */
+export const rememberCode = (specs: readonly CodeSpec[]): void => {
+  const all = specs.flatMap((spec) => {
+    const { userSystem, workloadFile, options = {}, variables } = spec
+    const hasOwnPlugIn = (userSystem ?? workloadFile) !== undefined
+    return [
+      ...listCode(spec),
+      ...(hasOwnPlugIn ? Object.entries(options).map(optionAsCode) : []),
+      ...(variables === undefined ? [] : [variablesOf(spec)]),
+    ]
+  })
+  for (const marker of new Set(all.map(markerOf)))
+    failuresOf(() => {
+      mkdirSync(memoryFolder(), { recursive: true, mode: 0o700 })
+      writeFileSync(marker, '')
+    })
+}
+
+/** Whether the variables of a run are the user's own. They can choose the image and the command of a compose service. */
+export const hasOwnVariables = (spec: CodeSpec): boolean => existsSync(markerOf(variablesOf(spec)))
+
+/**
+ * @param place the file or folder that names the code
+ * @param named what the user has chosen, which takes the place of the file's choice
+ * @param command the command to which the user can add arguments
+ * @throws UsageError with the arguments to add, if the user has not chosen all of the code
+ */
+export const requireTrust = (
+  place: string,
+  all: readonly Code[],
+  named: Readonly<Partial<Record<Code['kind'], unknown>>>,
+  command?: string,
+): void => {
+  const isTrusted = (code: Code) => named[code.kind] !== undefined || existsSync(markerOf(code))
+  if (all.every(isTrusted)) return
+  const argv = all.map(formatCode).join(' ')
+  const advice = command === undefined ? `add ${argv}` : `run: ${command} ${argv}`
+  throw new UsageError(
+    `${place}: names code that you have not run in this folder, so nothing was executed. If you trust it, ${advice}`,
+  )
+}
