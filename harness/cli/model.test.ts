@@ -19,6 +19,7 @@ const described = {
   queue: 'the address of the queue',
   port: 'the TCP port of the server that the command deals with',
   name: 'the name in results and messages',
+  system: 'the system that the command deals with',
   all: 'do not stop where the command would by default',
 }
 
