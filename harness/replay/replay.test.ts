@@ -89,7 +89,7 @@ test.each([
   [['check', 'valkey-torn-log'], /a known bug has no recorded history/],
   [['replay', finding, '--exec', 'ls'], /only works with --stop-at/],
   [['replay', finding, '--branch', '--runs', '2'], /cannot be combined/],
-  [['shrink', './nowhere'], /not a run's folder/],
+  [['shrink', './nowhere'], /no such file or folder/],
 ])('%j is refused', async (words, message) => {
   expect(await schism(...words)).toMatchObject({
     exitCode: 254,
