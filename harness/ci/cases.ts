@@ -129,7 +129,8 @@ const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Ca
   const missing = format(run).filter((code) => !named.includes(code))
   if (missing.length > 0)
     throw new UsageError(
-      `this finding runs code that the configuration does not name (${missing.join(' ')}): if you trust it, add an entry of ${run.system} with it to "runs"`,
+      `this finding runs code that the configuration does not name (${missing.join(' ')}): ` +
+        `if you trust it, add an entry of ${run.system} with it to "runs"`,
     )
 }
 

@@ -71,10 +71,12 @@ export const replayCommand = defineCommand({
     }
     const recorded = await openRecorded('replay', args, changes)
     const run = { ...recorded.run, ...defined({ expect }) }
-    if ((mode === 'stop-at' || mode === 'branch') && run.cluster !== 'vm')
+    if ((mode === 'stop-at' || mode === 'branch') && run.cluster !== 'vm') {
+      const advice = `; "schism shrink ${args.run} --cluster vm" finds the violation there`
       throw new UsageError(
-        `--${mode}: only works in the deterministic machine${run.cluster === 'docker' ? `; "schism shrink ${args.run} --cluster vm" finds the violation there` : ''}`,
+        `--${mode}: only works in the deterministic machine${run.cluster === 'docker' ? advice : ''}`,
       )
+    }
     const progress = createProgress(args)
     const session = {
       title: `schism replay ${run.system}`,

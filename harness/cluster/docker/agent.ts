@@ -2,7 +2,9 @@
  * The agent: one container for each run, which applies faults from outside the tested containers. So their images stay
  * unmodified and get no rights. The agent itself is as powerful as root on the host (SECURITY.md): it shares the host's
  * process ids, enters the network namespaces of nodes and reads control groups. It opens files of a node only in a jail
- * (disks/jail.ts), and never runs a program of a node. Requests go over one connection that stays open, because opening one takes as long as a fault.
+ * (disks/jail.ts), and never runs a program of a node.
+ *
+ * Requests go over one connection that stays open, because opening one takes as long as a fault.
  * When it breaks, it is reopened once and unanswered requests are repeated, so every request must be safe to repeat.
  */
 import type Docker from 'dockerode'

@@ -2,8 +2,9 @@
  * Finds the dead runs of controllers that we cannot see, because they are in another container or on another machine.
  * In doubt, a run is alive.
  *
- * The engine is all that such controllers share with us. A live controller keeps a connection to its agent open, and the program at its other end exits when
- * that connection closes. A run that is just starting has no such connection yet, so it must also be old enough.
+ * The engine is all that such controllers share with us. A live controller keeps a connection to its agent open, and
+ * the program at its other end exits when that connection closes. A run that is just starting has no such connection
+ * yet, so it must also be old enough.
  */
 import { findLiveness } from './controller.ts'
 import { attempt, type Engine } from './engine.ts'
