@@ -117,8 +117,8 @@ const drain = (patience: Patience, from: number, end?: number): Generator<QueueC
     return { kind: 'call', call: dequeue, at: Math.max(from, context.time), thread, next: this }
   },
   update({ time }, { type, f, value }) {
-    if (type !== 'ok') return drain(patience, time + PAUSE_NS, end)
-    if (f !== 'dequeue' || value !== null) return this
+    if (type === 'fail' || type === 'info') return drain(patience, time + PAUSE_NS, end)
+    if (type !== 'ok' || f !== 'dequeue' || value !== null) return this
     const until = end ?? time + patience.settleNs
     return time < until && patience.isAnyMissing() ? drain(patience, time + PAUSE_NS, until) : done
   },
