@@ -7,7 +7,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { succeeds } from '../../promises.ts'
 import type { RunningCluster } from '../cluster.ts'
 import { dockerCluster } from './docker.ts'
-import { toyRequest, toySystem } from './testing/toy-cluster.ts'
+import { baseImage } from './dockerfile.ts'
+import { openEngine } from './engine.ts'
+import { toyRequest, toySystem, withCluster } from './testing/toy-cluster.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-hostile-'))
 const victim = spawn('sleep', ['600'])
@@ -140,5 +142,20 @@ describe.each([
       { lostUnsynced: true, keptSynced: true },
     ])
     expectHostUnchanged()
+  })
+})
+
+test('an image cannot name a helper for its clean-up in a label', async () => {
+  const context = mkdtempSync(join(tmpdir(), 'schism-labelled-'))
+  writeFileSync(
+    join(context, 'Dockerfile'),
+    `FROM ${baseImage}\nLABEL schism.disks=evil schism.agent=true`,
+  )
+  const labelled = toySystem({
+    image: { build: { folder: context, dockerfile: 'Dockerfile', args: {} } },
+  })
+  await withCluster({ system: labelled, systemName: 'labelled', nodes: 1 }, async (_, runId) => {
+    const { Config } = await openEngine().getContainer(`schism-${runId}-n1`).inspect()
+    expect(Config.Labels).toMatchObject({ 'schism.disks': '', 'schism.agent': '' })
   })
 })

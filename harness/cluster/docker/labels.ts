@@ -38,7 +38,10 @@ export const labelsOfRun = (runId: string): Labels => {
     [labelOf.host]: hostname(),
     [labelOf.controller]: `${pid}:${start}`,
     [labelOf.scope]: scope!,
-    ...(process.env.SCHISM_JOB ? { [labelOf.job]: process.env.SCHISM_JOB } : {}),
+    [labelOf.job]: process.env.SCHISM_JOB ?? '',
+    // A container inherits the labels of its image. With these, a tested image could get itself run as a helper.
+    [labelOf.agent]: '',
+    [labelOf.disks]: '',
   }
 }
 

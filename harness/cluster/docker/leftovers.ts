@@ -12,11 +12,13 @@ import { controllerOf, type Labels, labelOf } from './labels.ts'
 
 /** A container, network or volume. */
 export interface Owned {
+  readonly engine: Engine
   readonly id: string
   readonly labels: Labels
   /** By the engine's clock, ms since 1970. */
   readonly createdMs: number
   readonly isNetwork?: true
+  readonly isOverlay?: boolean
 }
 
 /** How long a cluster may take from its newest container to the connection with its agent, ms. */
@@ -25,9 +27,8 @@ export const START_MS = 60_000
 /** Containers outside a cluster have no agent: those from which the deterministic machine makes its disks. */
 const WITHOUT_AGENT_MS = 3_600_000
 
-/** @returns the keys (`keyOfRun`) of the dead runs among the owners of these things */
+/** @returns the keys (`keyOfRun`) of the dead runs among the owners of these things, which may be on several engines */
 export const findAbandonedRuns = async (
-  engine: Engine,
   things: readonly Owned[],
   startMs = START_MS,
 ): Promise<ReadonlySet<string>> => {
@@ -37,11 +38,7 @@ export const findAbandonedRuns = async (
     const controller = controllerOf(own[0]!.labels)
     // Earlier versions of schism had no scope and did not mark their agents, so nothing shows that their runs are dead.
     const hasScope = labelOf.scope in own[0]!.labels
-    if (
-      hasScope &&
-      findLiveness(controller) === 'unknown' &&
-      (await isAbandoned(engine, own, startMs))
-    )
+    if (hasScope && findLiveness(controller) === 'unknown' && (await isAbandoned(own, startMs)))
       dead.add(key)
   }
   return dead
@@ -50,20 +47,19 @@ export const findAbandonedRuns = async (
 /** Two controllers may use one run id, such as `doctor`. */
 export const keyOfRun = (labels: Labels): string => `${controllerOf(labels)} ${labels[labelOf.run]}`
 
-const isAbandoned = async (
-  engine: Engine,
-  own: readonly Owned[],
-  startMs: number,
-): Promise<boolean> => {
-  const agents = own.filter(({ labels }) => labelOf.agent in labels)
+const isAbandoned = async (own: readonly Owned[], startMs: number): Promise<boolean> => {
+  const agents = own.filter(({ labels }) => labels[labelOf.agent])
   const isCluster = agents.length > 0 || own.some(({ isNetwork }) => isNetwork)
-  const { SystemTime } = await attempt('ask the engine for its time', () => engine.info())
-  const idleMs = Date.parse(SystemTime) - Math.max(...own.map(({ createdMs }) => createdMs))
+  // Every manager of a Swarm lists an overlay network, also one whose agents are all on other hosts.
+  if (agents.length === 0 && own.some(({ isOverlay }) => isOverlay)) return false
+  const newest = own.reduce((a, b) => (b.createdMs > a.createdMs ? b : a))
+  const { SystemTime } = await attempt('ask the engine for its time', () => newest.engine.info())
+  const idleMs = Date.parse(SystemTime) - newest.createdMs
   if (!(idleMs > (isCluster ? startMs : WITHOUT_AGENT_MS))) return false
-  return !(await Promise.all(agents.map(({ id }) => isConnected(engine, id)))).includes(true)
+  return !(await Promise.all(agents.map(isConnected))).includes(true)
 }
 
-const isConnected = async (engine: Engine, agent: string): Promise<boolean> => {
+const isConnected = async ({ engine, id: agent }: Owned): Promise<boolean> => {
   const inspect = () => engine.getContainer(agent).inspect()
   const { ExecIDs } = (await attempt('inspect an agent', inspect, [404])) ?? {}
   const programs = await Promise.all(

@@ -3,9 +3,10 @@
  * Things that are already gone, or being removed by another process, count as removed.
  */
 import { existsSync } from 'node:fs'
-import { milliseconds, realClock, sleep } from '../../clock.ts'
+import { milliseconds, realClock, sleep, withDeadline } from '../../clock.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import { debianReleases } from '../../plugin/container.ts'
+import { succeeds } from '../../promises.ts'
 import type { CleanReport } from '../cluster.ts'
 import { imageId } from './base-image.ts'
 import { runCommand } from './channel.ts'
@@ -32,11 +33,10 @@ export const clean = async (
   { all, startMs }: CleanOptions,
 ): Promise<Omit<CleanReport, 'images'>> => {
   const engines = [engine, ...openOtherEngines().map((other) => other.engine)]
-  // An engine that does not answer is reported below.
-  const found = await Promise.all(
-    engines.map((one) => findAbandonedOn(one, startMs).catch(() => [])),
-  )
-  const dead = new Set(found.flat())
+  // An engine that does not answer is reported below. It may have the live agent of any run.
+  const dead = await Promise.all(engines.map(listOwned))
+    .then((lists) => findAbandonedRuns(lists.flat(), startMs))
+    .catch(() => new Set<string>())
   const isLeft = (labels: Labels): boolean => {
     const controller = controllerOf(labels)
     if (controller === ownController()) return false
@@ -50,11 +50,11 @@ export const clean = async (
   return { ...removed, folders }
 }
 
-const findAbandonedOn = async (engine: Engine, startMs?: number): Promise<readonly string[]> => {
+const listOwned = async (engine: Engine): Promise<readonly Owned[]> => {
   const lists = await Promise.all(
     [listContainers, listNetworks, listVolumes].map((list) => list(engine)),
   )
-  return [...(await findAbandonedRuns(engine, lists.flat(), startMs))]
+  return lists.flat().map((thing) => ({ ...thing, engine }))
 }
 
 /** The other hosts come first: only this one can remove an overlay network, and only when no container is in it. */
@@ -108,12 +108,15 @@ export interface Removed {
   readonly volumes: readonly string[]
 }
 
-interface LabelledThing extends Owned {
+interface LabelledThing extends Omit<Owned, 'engine'> {
   readonly name: string
   /** Runs before any of the things is removed. */
   prepare?(): Promise<unknown>
   remove(): Promise<unknown>
 }
+
+/** The time for thawing file systems, after which the removal is tried anyway; ms. */
+const PREPARE_MS = 30_000
 
 /** Not found; conflict: "removal is already in progress". */
 const goneAlready = [404, 409]
@@ -130,7 +133,8 @@ export const removeLabelled = async (
   const problems: string[] = []
   const removeAll = async (things: readonly LabelledThing[]): Promise<readonly string[]> => {
     const chosen = things.filter(({ labels }) => select(labels))
-    await Promise.all(chosen.map((thing) => thing.prepare?.()))
+    const prepare = () => Promise.all(chosen.map((thing) => thing.prepare?.()))
+    await succeeds(withDeadline(realClock(), PREPARE_MS, prepare, () => new Error('too slow')))
     const results = await Promise.allSettled(chosen.map((thing) => thing.remove()))
     for (const result of results)
       if (result.status === 'rejected') problems.push(messageOf(result.reason))
@@ -197,13 +201,13 @@ const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]>
     }
     const thing = { id: Id, name, labels: Labels, createdMs: Created * 1000, remove }
     const image = Labels[labelOf.disks]
-    if (image === undefined) return thing
+    // Without a scope, an earlier version of schism made the container, and the label may be that of a tested image.
+    if (!image || !(labelOf.scope in Labels)) return thing
     // A process that writes to a frozen file system cannot die either.
     const isAgent = (other: { Labels: Labels; State: string }): boolean =>
       other.State === 'running' &&
       other.Labels[labelOf.run] === Labels[labelOf.run] &&
-      other.Labels[labelOf.disks] !== undefined &&
-      other.Labels[labelOf.member] === undefined
+      Boolean(other.Labels[labelOf.agent])
     const prepare = async (): Promise<void> => {
       if (isAgent({ Labels, State })) await runCommand(engine, Id, thawArgv).catch(() => {})
       else if (State === 'running' && !found.some(isAgent))
@@ -244,11 +248,12 @@ const thawFromHelper = async (
 
 const listNetworks = async (engine: Engine): Promise<readonly LabelledThing[]> => {
   const found = await attempt('list networks', () => engine.listNetworks({ filters }))
-  return found.map(({ Id, Name, Labels, Created }) => ({
+  return found.map(({ Id, Name, Labels, Created, Driver }) => ({
     id: Id,
     name: Name,
     createdMs: Date.parse(Created),
     isNetwork: true,
+    isOverlay: Driver === 'overlay',
     labels: Labels ?? {},
     remove: () => attempt(`remove network ${Name}`, () => engine.getNetwork(Id).remove(), [404]),
   }))
