@@ -10,11 +10,14 @@ import { commandIn } from '../testing/command.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'rights-'))
 const cwd = join(root, 'p')
-for (const folder of ['p/sockets/deep', 'p/conf', 'p-outside'])
+for (const folder of ['p/sockets/deep', 'p/conf', 'p-outside/inner'])
   mkdirSync(join(root, folder), { recursive: true })
 const server = createServer().listen(join(cwd, 'sockets/deep/s'))
 await once(server, 'listening')
 symlinkSync('../p-outside', join(cwd, 'link'))
+// As text, `inner/..` is the project. For the kernel, it is the folder above the link's target.
+symlinkSync('../p-outside/inner', join(cwd, 'inner'))
+symlinkSync('inner/..', join(cwd, 'above'))
 execFileSync('mkfifo', [join(cwd, 'pipe')])
 afterAll(() => {
   server.close()
@@ -37,6 +40,7 @@ test.each([
   [{ secrets: ['socket'] }, /sockets\/deep\/s, a socket/],
   [{ volumes: ['../p-outside:/s:ro'] }, /outside the project/],
   [{ volumes: ['./link:/s:ro'] }, /outside the project/],
+  [{ volumes: ['./above:/s:ro'] }, /outside the project/],
 ])('%j needs the options that its refusal prints', async (service, message) => {
   const { exitCode, stderr } = await testService(service)
   expect([exitCode, stderr]).toEqual([254, expect.stringMatching(message)])

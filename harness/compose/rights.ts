@@ -84,7 +84,8 @@ const listMounts = (
 
 const findRealPath = (path: string): string => {
   try {
-    return realpathSync(path)
+    // Node's own version resolves `..` in the target of a link as text, unlike the kernel.
+    return realpathSync.native(path)
   } catch {
     return resolve(path)
   }

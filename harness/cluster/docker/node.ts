@@ -3,6 +3,7 @@
  * a restart of the node. The other one joins that namespace and runs the tested image, unmodified.
  */
 
+import { realpathSync } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import type { Container, ContainerCreateOptions, HostConfig, MountConfig } from 'dockerode'
@@ -43,8 +44,14 @@ const networkSettings = ({ hosts = [], sysctls = {} }: ContainerSettings): HostC
   Sysctls: { ...sysctls },
 })
 
+/** The engine gets the paths that the user's consent was checked for: it would resolve `/proc/self` differently. */
 const bindsOf = ({ binds = [] }: ContainerSettings): MountConfig =>
-  binds.map(({ from, to }) => ({ Type: 'bind', Source: from, Target: to, ReadOnly: true }))
+  binds.map(({ from, to }) => ({
+    Type: 'bind',
+    Source: realpathSync.native(from),
+    Target: to,
+    ReadOnly: true,
+  }))
 
 /** Copies a file or a folder into a container that does not run, with its owners and modes. */
 const copyInto = async (
