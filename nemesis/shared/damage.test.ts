@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import type { ClusterWith } from '../../harness/index.ts'
 import { testCluster, testTopology } from '../../harness/testing/faults.ts'
-import { findFilesToDamage, fingerprint, refuseDamage, resolveDamageTargets } from './damage.ts'
+import {
+  damageFields,
+  findFilesToDamage,
+  fingerprint,
+  refuseDamage,
+  resolveDamageTargets,
+} from './damage.ts'
 
 describe('damage is refused', () => {
   const refused = (targets: Parameters<typeof refuseDamage>[0]['targets'], size = 5) =>
@@ -47,4 +53,14 @@ test('a glob that matches nothing names what there is', async () => {
 test('a fingerprint is the content itself as long as that is short', () => {
   expect(fingerprint(Buffer.from([0, 255]))).toBe('00ff')
   expect(fingerprint(Buffer.alloc(17))).toMatch(/^sha256:[0-9a-f]{16}$/)
+})
+
+test('a glob that could take minutes to match is refused', () => {
+  const globs = ['**/*.{wal,snap}', `${'*?'.repeat(10)}X`, '+(+(?))X', '{?,?}'.repeat(30)]
+  expect(globs.map((glob) => damageFields.glob.safeParse(glob).success)).toEqual([
+    true,
+    false,
+    false,
+    false,
+  ])
 })

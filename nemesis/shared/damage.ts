@@ -31,11 +31,18 @@ import {
 } from '../../harness/index.ts'
 import { nodeNames, readStates } from './nodes.ts'
 
+const SIMPLE_GLOB =
+  'expected at most 3 stars (** counts as one), 2 pairs of braces, and no parentheses'
+
+/** The time for matching a name grows exponentially with these, and a plan may come from anywhere. */
+const isSimpleGlob = (glob: string): boolean =>
+  (glob.match(/\*+/g) ?? []).length <= 3 && glob.split('{').length <= 3 && !/[()]/.test(glob)
+
 /** The fields of every plan that damages files. */
 export const damageFields = {
   targets,
   /** The files that may be hit, relative to the data folder. */
-  glob: z.string().min(1).default('**/*'),
+  glob: z.string().min(1).refine(isSimpleGlob, SIMPLE_GLOB).default('**/*'),
   /** Draws the places. */
   seed: z.int().min(0),
   /** The nodes are killed first and find the damage when they start. */
