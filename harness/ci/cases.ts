@@ -84,7 +84,8 @@ const makeFindingCase = async (
   entries: readonly Case[],
   context: CaseContext,
 ): Promise<Case> => {
-  const plan = readFinding(join(folder, findingFiles.plan), { followsLinks: false })
+  const planFile = join(folder, findingFiles.plan)
+  const plan = readFinding(planFile, { followsLinks: false })
   if (plan === undefined) throw new UsageError('not a finding')
   const system =
     own.get(plan.system) ??
@@ -96,6 +97,7 @@ const makeFindingCase = async (
   const request = {
     ...specifyFinding(plan, catalog),
     ...spec,
+    planFile,
     cluster: await chooseCaseCluster(system, plan.machine && 'vm', isSimulated, context),
     ...(isSeeded(plan) && { expect: [anomaly, ...others].join(',') }),
   }

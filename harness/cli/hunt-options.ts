@@ -148,7 +148,10 @@ const parseHunt = async (args: HuntArguments, found: ResolvedSystem): Promise<Hu
       workloadFile: found.catalog.workloads.get(name ?? '')?.file,
     }),
     cluster,
-    options: hideOptions({ ...found.spec, options: plugInOptionsOf(args) }, found.system).options,
+    options: hideOptions(
+      { ...found.spec, workload: name, options: plugInOptionsOf(args) },
+      found.catalog,
+    ).options,
   }
 }
 

@@ -2,6 +2,7 @@
  * `schism hunt`: executes many seeded runs until one breaks the promise, and minimizes that run. Reference systems are
  * simulated, all others run in containers.
  */
+
 import chalk from 'chalk'
 import { quote } from 'shlex'
 import type { CaseRecord } from '../../results/ci/record.ts'
@@ -16,6 +17,7 @@ import { coverageDocument, describeCounts, describeCoverage } from '../hunt/cove
 import type { Hunt } from '../hunt/draw.ts'
 import { type HuntResult, runHunt } from '../hunt/hunt.ts'
 import type { Minimized } from '../minimize/minimize.ts'
+import { maskSecrets } from '../secrets.ts'
 import { defineCommand, printJson, warn } from './command.ts'
 import { huntOptions, huntParameters, withHunt } from './hunt-options.ts'
 import { describeMinimized, minimizedDocument } from './minimized.ts'
@@ -114,7 +116,7 @@ const recordHunt = (
   minimized: Minimized | undefined,
 ): CaseRecord => {
   const name = `hunt ${hunt.system}`
-  const place = `npx schism ${process.argv.slice(2).map(quote).join(' ')}`
+  const place = `npx schism ${process.argv.slice(2).map(maskSecrets).map(quote).join(' ')}`
   const { tookMs, runs } = coverage
   if (minimized !== undefined) {
     const { run } = minimized

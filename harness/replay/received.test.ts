@@ -168,6 +168,21 @@ test("a text option of the user's system is code, too", async () => {
   expect((await schism('replay latest -o flags=evil')).exitCode).toBe(0)
 })
 
+test("a text option of the user's workload is code, whatever name a file gives the workload", async () => {
+  const { schism, write, edit, read } = makeProject()
+  const register = JSON.stringify(join(import.meta.dirname, '../../dist/workloads/register.js'))
+  const options = "{ ...base.options, token: { type: 'text', summary: 'a', default: 'none' } }"
+  write('mine.mjs', `import base from ${register}\nexport default { ...base, options: ${options} }`)
+  await schism('test raft --cluster sim -w ./mine.mjs --time-limit 1 --rate 30 -o token=Mark-55abc')
+  const file = 'results/runs/latest/run.json'
+  expect(read(file)).not.toContain('Mark-55abc')
+  edit(file, {
+    workload: 'register',
+    options: { ...JSON.parse(read(file)).options, token: 'evil' },
+  })
+  expect((await schism('replay latest')).stderr).toMatch(/add --option token=evil$/)
+})
+
 test('the variables of a received run do not reach the compose file that the user names', async () => {
   const { schism, write, edit, receive } = makeProject()
   receive(stored)

@@ -12,7 +12,7 @@ import { files } from '../../results/store.ts'
 import type { UserSystem } from '../../results/user-system.ts'
 import { UsageError } from '../errors.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
-import { planRun } from '../run/plan.ts'
+import { nameWorkload, planRun } from '../run/plan.ts'
 import { findDifferences, type RunRequest, readFinding, specifyFinding } from '../run/request.ts'
 import {
   type CodeSpec,
@@ -79,7 +79,10 @@ export const loadRecorded = async (
     ...recorded,
     ...defined({ image: named.image, workload: chosen.workloadFile }),
   }
-  const texts = listTextOptions({ ...source.code, ...found.spec }, found.catalog, options)
+  // The options that count are those of the workload that runs, whatever name the file gives it.
+  const workload = request.workload && nameWorkload(request.workload, found.catalog)
+  const code = { ...source.code, ...found.spec, ...defined({ workload }) }
+  const texts = listTextOptions(code, found.catalog, options)
   requireTrust(source.place, texts, {})
   const cluster = await chooseCluster(found, request.machine ? 'vm' : request.cluster, () => true)
   const run = planRun(

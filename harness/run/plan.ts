@@ -44,7 +44,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const parsed = parameterValues.safeParse(asked)
   if (!parsed.success) throw new UsageError(formatFirstIssue(parsed.error))
   const system = find('system', catalog.systems, asked.system)
-  const request = hideOptions({ ...asked, ...parsed.data }, system)
+  const request = hideOptions({ ...asked, ...parsed.data }, catalog)
   const { userSystem, variables = {}, cluster = 'docker', machine } = request
   const workloadName = nameWorkload(
     request.workload ?? findDefaultWorkload(request.system, system, catalog, request),
@@ -67,7 +67,10 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     )
   // A default may come from the environment, too.
   const complete = completeOptions(mergeOptions(system, workload), request.options)
-  const { options } = hideOptions({ ...request, options: complete }, system)
+  const { options } = hideOptions(
+    { ...request, workload: workloadName, options: complete },
+    catalog,
+  )
   const members = system.members(nodes)
   const topology = topologyOf(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)

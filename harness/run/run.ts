@@ -17,7 +17,7 @@ import {
   writeVerdict,
   writeWhole,
 } from '../../results/store.ts'
-import { type Catalog, find } from '../catalog.ts'
+import type { Catalog } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import { realClock, withDeadline } from '../clock.ts'
 import type { Environment } from '../cluster/cluster.ts'
@@ -77,10 +77,7 @@ const STEP_MS = 120_000
 export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
   const options = { ...asked, run: withClockOrigin(asked) }
   const { store, progress, limits, reportMode, withActivity, signal } = options
-  const revealed = revealOptions(
-    options.run,
-    find('system', asked.catalog.systems, asked.run.system),
-  )
+  const revealed = revealOptions(options.run, asked.catalog)
   const folder = createRunFolder(store, options.run.id)
   writeRun(folder, options.run)
   const testRun = createTestRun(folder, options, revealed)

@@ -1,36 +1,46 @@
 /**
- * The options of a user's system may hold secrets. Those of a built-in system never refer to variables, because a received
- * run can choose them without the user's consent.
+ * The options of a user's system or workload may hold secrets. Those of a built-in one never refer to variables, because a
+ * received run can choose them without the user's consent.
  */
 import type { RunSpec } from '../../results/run.ts'
-import type { System } from '../plugin/system.ts'
+import type { Catalog } from '../catalog.ts'
 import { hideSecrets, referToSecret, revealSecrets } from '../secret-references.ts'
 import { isSecretName } from '../secrets.ts'
 
-type WithOptions = Pick<RunSpec, 'userSystem' | 'options'>
+type WithOptions = Pick<RunSpec, 'system' | 'userSystem' | 'options'> & {
+  /** Its name or its file. */
+  readonly workload?: string | undefined
+}
+
+const listOwnOptions = (run: WithOptions, { systems, workloads }: Catalog) => {
+  const workload = [...workloads].find(
+    ([name, { file }]) => file !== undefined && (name === run.workload || file === run.workload),
+  )
+  return {
+    ...(run.userSystem !== undefined && systems.get(run.system)?.options),
+    ...workload?.[1].options,
+  }
+}
 
 const mapTextOptions = <T extends WithOptions>(
   run: T,
-  system: System,
-  change: (text: string, name: string) => string,
+  catalog: Catalog,
+  change: (text: string, isSecret: boolean) => string,
 ): T => {
-  if (run.userSystem === undefined) return run
-  const options = Object.entries(run.options).map(([name, text]) => [
-    name,
-    system.options[name]?.type === 'text' ? change(text, name) : text,
-  ])
+  const own = listOwnOptions(run, catalog)
+  const options = Object.entries(run.options).map(([name, text]) => {
+    const option = own[name]
+    if (option?.type !== 'text') return [name, text]
+    // A replay must not need a variable for a default that is written in the user's file.
+    return [name, change(text, isSecretName(name) && text !== option.default)]
+  })
   return { ...run, options: Object.fromEntries(options) }
 }
 
 /** The run as it is stored. */
-export const hideOptions = <T extends WithOptions>(run: T, system: System): T =>
-  mapTextOptions(run, system, (text, name) =>
-    // A replay must not need a variable for a default that is written in the user's file.
-    isSecretName(name) && text !== system.options[name]!.default
-      ? referToSecret(text)
-      : hideSecrets(text),
-  )
+export const hideOptions = <T extends WithOptions>(run: T, catalog: Catalog): T =>
+  mapTextOptions(run, catalog, (text, isSecret) => (isSecret ? referToSecret : hideSecrets)(text))
 
 /** The run as it is executed. @throws UsageError if a variable is not set */
-export const revealOptions = <T extends WithOptions>(run: T, system: System): T =>
-  mapTextOptions(run, system, revealSecrets)
+export const revealOptions = <T extends WithOptions>(run: T, catalog: Catalog): T =>
+  mapTextOptions(run, catalog, (text) => revealSecrets(text))

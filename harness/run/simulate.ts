@@ -53,7 +53,7 @@ export const runInMemory = async (
   // Never aborted. Each run needs its own signal, because a signal keeps references to all its listeners.
   const { signal } = new AbortController()
   const testRun = new TestRun({
-    run: revealOptions(run, find('system', catalog.systems, run.system)),
+    run: revealOptions(run, catalog),
     catalog,
     environment,
     log,
