@@ -47,9 +47,6 @@ test.each([
     const verdict = readVerdict()
     expect([verdict.anomalies[0]?.type, errorsOf(verdict)]).toEqual([type, []])
     expect((await schism('check', latest)).exitCode).toBe(code)
-    // A chosen level replaces the workload's checkers, not those of the run.
-    if (mode !== 'refuse')
-      expect((await schism('check', latest, '--consistency', 'linearizable')).exitCode).toBe(code)
   },
 )
 
@@ -76,6 +73,8 @@ test('the report of a crash names the node and the exception', async () => {
     /^VIOLATION \S+ crashed: n0 ended with exit code 1 at .* TypeError: the log has a hole/,
   )
   expect(stdout).not.toContain('answered none')
+  // A chosen level replaces the workload's checkers, not those of the run.
+  expect((await schism('check', latest, '--consistency', 'linearizable')).exitCode).toBe(1)
 })
 
 test('a valid run is unknown once its last event is cut off', async () => {
@@ -83,6 +82,7 @@ test('a valid run is unknown once its last event is cut off', async () => {
   const file = join(latest, 'history.jsonl')
   writeFileSync(file, readFileSync(file, 'utf8').replace(/.*"phase":"end".*\n/, ''))
   expect((await schism('check', latest)).exitCode).toBe(2)
+  expect((await schism('check', latest, '--model', 'cas-register')).exitCode).toBe(2)
 })
 
 const loopback = new Loopback()
