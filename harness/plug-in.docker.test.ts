@@ -22,7 +22,7 @@ const parts = [
     'bin',
     'scripts',
   ],
-  ...['package.json', 'tsconfig.json', 'tsconfig.build.json'],
+  ...['package.json', 'downloads.lock.json', 'tsconfig.json', 'tsconfig.build.json'],
 ]
 
 const toys: Readonly<Record<string, string>> = {
