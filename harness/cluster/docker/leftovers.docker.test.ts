@@ -18,7 +18,8 @@ const startElsewhere = (runId: string) => {
     setInterval(() => {}, 1000)
   `
   const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', script]
-  return execa('unshare', ['--pid', '--kill-child', '--mount-proc', ...node], { reject: false })
+  // No mount namespace: its copy of the host's mounts would keep the disks of other tests in use.
+  return execa('unshare', ['--pid', '--kill-child', ...node], { reject: false })
 }
 
 /** Other tests may be starting a cluster, but never in another namespace. */
