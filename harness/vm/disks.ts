@@ -1,4 +1,5 @@
 /** Turns container images into read-only disks of the machine. A container does the work, so it needs no privileges. */
+import { randomUUID } from 'node:crypto'
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { PreparedImage } from '../cluster/docker/build.ts'
@@ -60,7 +61,7 @@ export const ensureDisk = async (
   const folder = await ensureEntry(name, waiting, async (into, abortSignal) => {
     waiting.progress(`image ${image.name}: making a disk of it`)
     chmodSync(into, 0o700)
-    const runId = `${name}-${process.pid}`
+    const runId = `${name}-${randomUUID()}`
     const common = { Labels: { ...labelsOfRun(runId) }, NetworkDisabled: true }
     await attempt(`make a disk of ${image.name}`, async () => {
       const maker = await engine.createContainer({

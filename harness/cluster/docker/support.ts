@@ -2,6 +2,7 @@
  * Reports what this machine's engine and kernel can do, for `schism doctor` and `schism list`. What only a container
  * can show is tried in one, if the agent's image is already built.
  */
+import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { EnvironmentError } from '../../errors.ts'
 import { type Ability, abilities } from '../../plugin/capabilities/abilities.ts'
@@ -71,7 +72,8 @@ export const support = async (engine: Engine): Promise<readonly Support[]> => {
 
 /** Starts an agent as a run would, and tries every ability. */
 const tryAbilities = async (engine: Engine, image: string): Promise<readonly Support[]> => {
-  const name = `schism-doctor-${process.pid}-agent`
+  // Not the process id, which is the same for schisms in different containers.
+  const name = `schism-doctor-${randomUUID()}-agent`
   const labels = labelsOfRun('doctor')
   const start = (kind: Storage) =>
     startAgent(engine, { name, image, labels, storage: agentStorage(kind, new Map(), labels) })
