@@ -64,9 +64,6 @@ export const withQueue = async <T>(
     throw new UsageError(
       '--queue: cannot be combined with --hosts, because runs would disturb each other',
     )
-  // Without other workers, nobody else needs to know the secret.
-  const isPrivate = request.address === '' && !process.env[SECRET_VARIABLE]
-  const signer = isPrivate ? new Signer(randomBytes(32).toString('hex')) : readSigner()
   const undo: (() => unknown)[] = []
   try {
     const local = request.address === '' && (await startLocalRedis(randomBytes(12).toString('hex')))
@@ -74,6 +71,9 @@ export const withQueue = async <T>(
     const address = local ? local.address : request.address
     const redis = await connect(address)
     undo.push(() => redis.disconnect())
+    // Without other workers, nobody else needs to know the secret.
+    const isPrivate = request.address === '' && !process.env[SECRET_VARIABLE]
+    const signer = isPrivate ? new Signer(randomBytes(32).toString('hex')) : readSigner()
     if (local) {
       const { machine, missing } = await inspectMachine(request.clusters, request.jobs)
       if (missing.length > 0) throw new EnvironmentError(missing[0]!)
