@@ -3,12 +3,34 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { readJson } from './archive/read-json.ts'
 import { BRANCHES, type BranchesRecord, branchesRecord } from './machine.ts'
+import { formatReplayCommand } from './replay-command.ts'
 import { type RunRecord, runRecord } from './run.ts'
+import { optionName, parameterNames } from './run-parameters.ts'
 import { files } from './store.ts'
 
 /** What `schism replay --branch` found; undefined if it has not run. @throws StoreError */
 export const readBranches = (folder: string): BranchesRecord | undefined =>
   existsSync(join(folder, BRANCHES)) ? readJson(join(folder, BRANCHES), branchesRecord) : undefined
 
-/** Reads a run's plan. @throws StoreError naming the file and the first field that is wrong */
-export const readRun = (folder: string): RunRecord => readJson(join(folder, files.run), runRecord)
+/** A built-in system and options whose values a shell takes as they are. */
+const PLAIN_COMMAND = /^npx schism test [a-z][\w-]*( [\w,=+:.%-]+)*$/
+const SAFE_OPTIONS: ReadonlySet<string> = new Set([
+  '--option',
+  ...parameterNames.filter((name) => name !== 'image').map((name) => `--${optionName(name)}`),
+])
+
+const namesNoCode = (command: string): boolean =>
+  PLAIN_COMMAND.test(command) &&
+  command
+    .split(' ')
+    .every((word) => (word.startsWith('-') ? SAFE_OPTIONS.has(word) : !/\.[cm]?[jt]s\b/.test(word)))
+
+/**
+ * Reads a run's plan. People paste its `command` into a shell, and the folder may come from anywhere. So a command that could
+ * name code gives way to `schism replay`, which asks before it runs any.
+ * @throws StoreError naming the file and the first field that is wrong
+ */
+export const readRun = (folder: string): RunRecord => {
+  const run = readJson(join(folder, files.run), runRecord)
+  return namesNoCode(run.command) ? run : { ...run, command: formatReplayCommand(folder) }
+}

@@ -195,7 +195,7 @@ export class Campaign {
       }
       // The record may come from anywhere, such as the cache of a CI job.
       const { workload, schedule } = spec
-      const code = workload === hunt.workload ? [] : listCode(defined({ workload, schedule }))
+      const code = listCode(defined({ workload, schedule }))
       requireTrust(CAMPAIGN_FILE, [...code, ...listTextOptions(request, catalog, hunt.options)], {})
       return planRun(request, catalog)
     } catch (error) {

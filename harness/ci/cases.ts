@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { findingFiles, listFindings } from '../../results/finding.ts'
-import { formatReplayCommand } from '../../results/report/console.ts'
+import { formatReplayCommand } from '../../results/replay-command.ts'
 import type { RunRecord, SystemSpec } from '../../results/run.ts'
 import { tally } from '../../results/tally.ts'
 import { mapPaths, type UserSystem } from '../../results/user-system.ts'
@@ -14,7 +14,7 @@ import { looksLikeFile } from '../judge/user-file.ts'
 import { isSeeded } from '../minimize/finding.ts'
 import { planRun } from '../run/plan.ts'
 import { findDifferences, readFinding, specifyFinding } from '../run/request.ts'
-import { formatCode, listCode, listTextOptions } from '../run/trust.ts'
+import { formatCode, isPartOf, listCode, listTextOptions } from '../run/trust.ts'
 import { type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
 import { type Case, type CaseContext, chooseCaseCluster, withPlace } from './case.ts'
 import { makeEntryCases } from './entry.ts'
@@ -125,15 +125,15 @@ const requireName = ({ system, userSystem }: SystemSpec): string => {
 
 /** A finding can also bring code in an image, in commands for the nodes, or in an option. */
 const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Catalog): void => {
-  const format = (spec: RunRecord) =>
-    [...listCode(spec), ...listTextOptions(spec, catalog)].map(formatCode)
-  const named = entries.flatMap((one) => (one.run.system === run.system ? format(one.run) : []))
-  const missing = format(run).filter((code) => !named.includes(code))
-  if (missing.length > 0)
-    throw new UsageError(
-      `this finding runs code that the configuration does not name (${missing.join(' ')}): ` +
-        `if you trust it, add an entry of ${run.system} with it to "runs"`,
-    )
+  const list = (spec: RunRecord) => [...listCode(spec), ...listTextOptions(spec, catalog)]
+  const named = entries.flatMap((one) => (one.run.system === run.system ? list(one.run) : []))
+  const missing = list(run).filter((code) => !named.some((one) => isPartOf(code, one)))
+  if (missing.length === 0) return
+  const what = missing.some(({ statements }) => statements) ? 'its plan' : 'it'
+  throw new UsageError(
+    `this finding runs code that the configuration does not name (${missing.map(formatCode).join(' ')}): ` +
+      `if you trust it, add an entry of ${run.system} with ${what} to "runs"`,
+  )
 }
 
 /** Appends the place, and if necessary a number, to names that occur more than once. */

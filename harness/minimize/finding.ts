@@ -8,7 +8,7 @@ import {
   findingSpec,
   type HuntRecord,
 } from '../../results/finding.ts'
-import { formatReplayCommand } from '../../results/report/console.ts'
+import { formatReplayCommand } from '../../results/replay-command.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../results/run.ts'
 import { attempt, files, writeRun, writeVerdict, writeWhole } from '../../results/store.ts'
 import { EnvironmentError } from '../errors.ts'

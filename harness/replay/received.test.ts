@@ -104,6 +104,41 @@ describe('code that a received file names', () => {
   })
 
   test.each([
+    'touch ran',
+    'npx schism test raft; touch ran',
+    'npx schism test raft --seed $(touch ran)',
+    'npx schism test raft --program evil',
+    'npx schism test raft --image=evil',
+    'npx schism test raft --workload evil.mjs',
+    'npx schism test evil.mjs',
+  ])('the repeat line %j is not shown', async (command) => {
+    const { schism, receive, edit } = makeProject()
+    receive(stored)
+    edit('got/run.json', { command })
+    expect((await schism('show got')).stdout).toMatch(/^repeat +npx schism replay got$/m)
+  })
+
+  test('ci runs only those statements of a finding that a configured plan has', async () => {
+    const { schism, receive, edit, write } = makeProject()
+    const planOf = (...statements: string[]) => ({
+      episodes: [],
+      calls: statements.map((send) => ({ at: 0, thread: 0, f: 'command', value: { send } })),
+    })
+    write('own.json', planOf('status', 'list_queues'))
+    const entry = { system: 'rabbitmq', workload: 'commands', plan: 'own.json' }
+    write('schism.config.json', { findings: 'findings', runs: [entry] })
+    receive(finding, 'findings/one')
+    const list = (statement: string) => {
+      const schedule = planOf(statement)
+      edit('findings/one/plan.json', { ...commands, systemVersion: undefined, schedule })
+      // This shard is empty, so nothing runs.
+      return schism('ci --shard 9/9')
+    }
+    expect(await list('status')).toMatchObject({ exitCode: 0 })
+    expect((await list('eval os:cmd("id").')).stderr).toMatch(/an entry of rabbitmq with its plan/)
+  })
+
+  test.each([
     [{ system: './evil.mjs' }, /add an entry with that name/],
     [image, /does not name \(--image evil:1\)/],
     [

@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { quote } from 'shlex'
 import { ownValue } from '../../checkers/core/maps.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
@@ -28,9 +29,14 @@ export interface Code {
   readonly kind: 'system' | 'image' | 'workload' | 'option'
   /** The arguments that name it on the command line. */
   readonly argv: readonly string[]
-  /** What else decides what it does. */
-  readonly content?: unknown
+  /** The calls that it sends to the nodes as they are, each as JSON. */
+  readonly statements?: readonly string[]
 }
+
+/** Whether `code` runs nothing that `whole` does not run. A minimized finding has only some of the statements of its plan. */
+export const isPartOf = (code: Code, whole: Code): boolean =>
+  isDeepStrictEqual(code.argv, whole.argv) &&
+  (code.statements ?? []).every((statement) => whole.statements?.includes(statement))
 
 /** This workload sends the calls of a plan to the nodes as they are, and a statement can start a program there. */
 const COMMANDS: WorkloadName = 'commands'
@@ -43,8 +49,12 @@ export const listCode = (spec: CodeSpec): readonly Code[] => {
   if (image !== undefined) code.push({ kind: 'image', argv: ['--image', image] })
   if (workloadFile !== undefined)
     code.push({ kind: 'workload', argv: ['--workload', workloadFile] })
-  if (workload === COMMANDS)
-    code.push({ kind: 'workload', argv: ['--workload', COMMANDS], content: schedule?.calls })
+  if (workload === COMMANDS) {
+    const statements = (schedule?.calls ?? []).map((call) =>
+      JSON.stringify([call.f, call.key, call.value]),
+    )
+    code.push({ kind: 'workload', argv: ['--workload', COMMANDS], statements })
+  }
   return code
 }
 

@@ -5,9 +5,9 @@
  */
 import { existsSync } from 'node:fs'
 import chalk from 'chalk'
-import { quote } from 'shlex'
 import type { History } from '../../checkers/core/history/history.ts'
 import { errorsOf } from '../outcome.ts'
+import { formatReplayCommand } from '../replay-command.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
 import { adviceFor } from './advice.ts'
@@ -85,10 +85,6 @@ export const consoleReport = (report: ConsoleReport): string => {
     ),
   ])
 }
-
-/** The command that repeats a stored run. */
-export const formatReplayCommand = (folder: string): string =>
-  `npx schism replay ${quote(folder.replace(`${process.cwd()}/`, ''))}`
 
 const tones: Readonly<Record<Tone, (text: string) => string>> = {
   good: chalk.bold.green,
