@@ -52,11 +52,22 @@ const isAbandoned = async (own: readonly Owned[], startMs: number): Promise<bool
   const isCluster = agents.length > 0 || own.some(({ isNetwork }) => isNetwork)
   // Every manager of a Swarm lists an overlay network, also one whose agents are all on other hosts.
   if (agents.length === 0 && own.some(({ isOverlay }) => isOverlay)) return false
-  const newest = own.reduce((a, b) => (b.createdMs > a.createdMs ? b : a))
-  const { SystemTime } = await attempt('ask the engine for its time', () => newest.engine.info())
-  const idleMs = Date.parse(SystemTime) - newest.createdMs
-  if (!(idleMs > (isCluster ? startMs : WITHOUT_AGENT_MS))) return false
+  if (!((await findIdleMs(own)) > (isCluster ? startMs : WITHOUT_AGENT_MS))) return false
   return !(await Promise.all(agents.map(isConnected))).includes(true)
+}
+
+/** The age of the newest thing; NaN if an age is unknown. Clocks differ, so each engine tells the age of its own things. */
+const findIdleMs = async (own: readonly Owned[]): Promise<number> => {
+  const engines = [...new Set(own.map(({ engine }) => engine))]
+  const ages = await Promise.all(
+    engines.map(async (engine) => {
+      const { SystemTime } = await attempt('ask the engine for its time', () => engine.info())
+      return own
+        .filter((thing) => thing.engine === engine)
+        .map(({ createdMs }) => Date.parse(SystemTime) - createdMs)
+    }),
+  )
+  return Math.min(...ages.flat())
 }
 
 const isConnected = async ({ engine, id: agent }: Owned): Promise<boolean> => {

@@ -1,0 +1,66 @@
+/** Runs whose controller is out of sight, and whose parts are on several engines. */
+import { expect, test } from 'vitest'
+import { ownController } from './controller.ts'
+import type { Engine } from './engine.ts'
+import { type Labels, labelOf } from './labels.ts'
+import { findAbandonedRuns, keyOfRun, type Owned, START_MS } from './leftovers.ts'
+
+const HOUR_MS = 3_600_000
+const OLD_MS = 2 * START_MS
+
+/** An engine with its own clock. It knows only its own agents, and `connected` is the one with a live controller. */
+const engineAt = (nowMs: number, connected?: string) => {
+  const engine = {
+    info: async () => ({ SystemTime: new Date(nowMs).toISOString() }),
+    getContainer: (id: string) => ({ inspect: async () => ({ ExecIDs: [id] }) }),
+    getExec: (id: string) => ({ inspect: async () => ({ Running: id === connected }) }),
+  } as unknown as Engine
+  return (id: string, ageMs: number, labels: Labels = {}): Owned => ({
+    engine,
+    id,
+    createdMs: nowMs - ageMs,
+    labels: { ...elsewhere, [labelOf.agent]: id.startsWith('agent') ? 'true' : '', ...labels },
+  })
+}
+
+const elsewhere = { [labelOf.run]: 'r', [labelOf.controller]: '7:1', [labelOf.scope]: 'elsewhere' }
+
+const here = engineAt(100 * HOUR_MS)
+const ahead = engineAt(105 * HOUR_MS, 'agent-connected')
+const overlay = { ...here('network', OLD_MS), isNetwork: true, isOverlay: true } as const
+
+test.each([
+  ['no agent is connected', true, [here('agent', OLD_MS), ahead('agent', OLD_MS), overlay]],
+  [
+    'only the agent on another engine is connected',
+    false,
+    [here('agent', OLD_MS), ahead('agent-connected', OLD_MS)],
+  ],
+  ['another engine has just started a node', false, [here('agent', OLD_MS), ahead('n1', 1000)]],
+  [
+    'an engine whose clock is behind has just started a node',
+    false,
+    [ahead('agent', OLD_MS), here('n1', 1000)],
+  ],
+  ['only its overlay network is in sight', false, [overlay]],
+  ['only its local network is left', true, [{ ...overlay, isOverlay: false }]],
+  ['it has no cluster and is minutes old', false, [here('disk', OLD_MS)]],
+  ['it has no cluster and is hours old', true, [here('disk', 2 * HOUR_MS)]],
+  ['an engine does not tell an age', false, [here('agent', OLD_MS), here('volume', NaN)]],
+])('if %s, a run is dead: %s', async (_, isDead, things) => {
+  expect([...(await findAbandonedRuns(things))]).toEqual(isDead ? [keyOfRun(elsewhere)] : [])
+})
+
+test('two controllers that use one run id are judged separately', async () => {
+  const live = ahead('agent-connected', OLD_MS, { [labelOf.scope]: 'third' })
+  const dead = await findAbandonedRuns([live, here('agent', OLD_MS)])
+  expect([...dead]).toEqual([keyOfRun(elsewhere)])
+})
+
+test('a run without a scope, or in our own scope, is never judged by its agent', async () => {
+  const [pid, start, scope] = ownController().split(':')
+  const own = { [labelOf.controller]: `${pid}:${start}`, [labelOf.scope]: scope! }
+  const labels = { [labelOf.run]: 'r', [labelOf.controller]: '7:1', [labelOf.agent]: 'true' }
+  const things = [here('agent', OLD_MS, own), { ...here('agent', OLD_MS), labels }]
+  expect([...(await findAbandonedRuns(things))]).toEqual([])
+})
