@@ -24,7 +24,7 @@ for (const page of ['results/report/page', 'harness/serve/page']) {
 
 for (const folder of ['harness/cluster/docker', 'harness/vm'])
   for (const file of readdirSync(join(root, folder), { recursive: true }))
-    if (/\.(pl|sh)$|hold\.s$/.test(file))
+    if (/\.(pl|sh)$|hold\.s$/.test(file) && !file.includes('testing/'))
       copyFileSync(join(root, folder, file), join(root, 'dist', folder, file))
 
 copyFileSync(join(root, 'downloads.lock.json'), join(root, 'dist', 'downloads.lock.json'))

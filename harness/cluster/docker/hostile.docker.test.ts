@@ -1,10 +1,28 @@
-/** A node that tries to reach the host through the faults. */
+/** A node that tries to reach the host through the faults (`testing/hostile-node.pl`). */
 import { spawn } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import {
+  closeSync,
+  lstatSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import type { Json } from '../../../checkers/shared/fault-events.ts'
+import { loadPlugIns } from '../../catalog.ts'
+import { messageOf } from '../../errors.ts'
+import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import type { Fault } from '../../plugin/fault.ts'
 import { succeeds } from '../../promises.ts'
+import { random } from '../../random.ts'
+import { topologyOf } from '../../schedule/topology.ts'
 import type { RunningCluster } from '../cluster.ts'
 import { dockerCluster } from './docker.ts'
 import { baseImage } from './dockerfile.ts'
@@ -14,135 +32,176 @@ import { toyRequest, toySystem, withCluster } from './testing/toy-cluster.ts'
 const folder = mkdtempSync(join(tmpdir(), 'schism-hostile-'))
 const victim = spawn('sleep', ['600'])
 afterAll(() => {
-  victim.kill()
+  victim.kill('SIGKILL')
   rmSync(folder, { recursive: true })
 })
 
 /** The test's folder, as anybody sees it who has the host's process ids. */
 const hostFolder = `/proc/${victim.pid}/root${folder}`
-const CONTENT = 'a file of the host\n'.repeat(100)
 
-/** Plants traps, forges a line of a process list in its own name, and then swaps a folder and a link without end. */
-const attack = `
-  chdir '/data';
-  symlink '${hostFolder}/wal', ".schism-$_" for qw(damaged well unsynced synced ballast ballast-rest rate);
-  symlink '${hostFolder}', 'outside';
-  system 'mkfifo pipe; mknod loop b 7 0; truncate -s 1T sparse';
-  $0 = "x\\n${victim.pid} victim";
-  for (;;) {
-    mkdir 'real';
-    if (open my $file, '>', 'real/wal') { print $file 'own data ' x 100; close $file }
-    symlink '${hostFolder}', 'link';
-    for my $name (qw(real link)) { rename $name, 'swapped'; select undef, undef, undef, 0.002; rename 'swapped', $name }
-  }`
+const readProcess = (file: string): string => readFileSync(`/proc/${victim.pid}/${file}`, 'utf8')
 
-const system = toySystem({
-  spec: () => ({ argv: ['perl', '-e', attack], dataFolder: '/data' }),
-  ready: async (cluster) => void (await cluster.exec('n1', ['test', '-e', '/data/sparse'])),
+/** The code that clock faults change. */
+const readVdso = (): string => {
+  const [, from, to] = /^(\w+)-(\w+) .*\[vdso\]$/m.exec(readProcess('maps'))!
+  const position = BigInt(`0x${from}`)
+  const code = Buffer.alloc(Number(BigInt(`0x${to}`) - position))
+  const memory = openSync(`/proc/${victim.pid}/mem`, 'r')
+  readSync(memory, code, { position })
+  closeSync(memory)
+  return createHash('sha256').update(code).digest('hex')
+}
+
+/** Everything that a fault could change in the marked files and the marked process. */
+const readHost = () => ({
+  files: ['.', ...readdirSync(folder)].map((name) => {
+    // This time changes with the content, the mode and the owner, and no program can set it back.
+    const { size, ctimeNs } = lstatSync(join(folder, name), { bigint: true })
+    return { name, size, ctimeNs }
+  }),
+  // A signal or a tracer wakes the process, so the count of switches shows even one that is over.
+  status: readProcess('status').match(/^(State|TracerPid|voluntary_ctxt_switches):.*/gm),
+  limits: readProcess('limits'),
+  groups: readProcess('cgroup'),
+  vdso: readVdso(),
 })
 
-const readState = (pid: number): string =>
-  /\) (\S)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))![1]!
+let markedHost: ReturnType<typeof readHost>
+const expectHostUnchanged = (): void => expect(readHost()).toEqual(markedHost)
+
+beforeEach(() => {
+  for (const name of ['wal', 'schism-ballast'])
+    writeFileSync(join(folder, name), 'a file of the host\n'.repeat(100))
+  markedHost = readHost()
+})
+
+const attack = readFileSync(join(import.meta.dirname, 'testing/hostile-node.pl'), 'utf8')
+const system = toySystem({
+  spec: () => ({
+    argv: ['perl', '-e', attack, hostFolder, String(victim.pid), 'sleep 600'],
+    dataFolder: '/data',
+  }),
+  ready: async (cluster) => {
+    const running = await cluster.processes!.list('n1')
+    if (!running.some(({ command }) => command.startsWith('x)'))) throw new Error('no attack yet')
+  },
+})
+
+/** Faults with one of these need other nodes or a real system. All others are tested, also those added later. */
+const elsewhere: readonly Ability[] = [
+  ...(['partition', 'loss', 'delay', 'duplicate', 'reorder', 'corrupt', 'rate', 'reset'] as const),
+  ...(['membership', 'versions'] as const),
+]
+
+type Fields = Readonly<Record<string, Json>>
+
+/** Changes to the generated plans, one for each test: they aim at the traps, and keep waits short. */
+const variants: Readonly<Record<string, readonly Fields[]>> = {
+  bitflip: [{ glob: '**/wal', flips: 100 }, { glob: 'sparse' }],
+  'copy-chunk': [{ glob: '**/wal', chunks: 10, bytes: 64 }],
+  truncate: [{ glob: '**/*', files: 20, bytes: 16 }],
+  'snapshot-restore': [{ ageMs: 50 }],
+  'crash-loop': [{ periodMs: 300 }],
+  cpu: [{ share: 0.3 }],
+  memory: [{ kind: 'oom' }, { kind: 'pressure', spareMb: 16 }],
+  pause: [{}, { process: 'sleep 600' }],
+}
+
+const faults = await loadPlugIns('faults')
+const episodes = [...faults]
+  .filter(([, { needs }]) => !needs.some((ability) => elsewhere.includes(ability)))
+  .flatMap(([name, fault]) =>
+    (variants[name] ?? [{}]).map((variant) => {
+      // After a kill, the node would not swap its links during the damage.
+      const { killFirst, ...drawn } = fault.plan(topologyOf(system, 1), random(1), 0) as Fields
+      const plan = { ...drawn, targets: ['n1'], ...variant }
+      // The only node is a majority, which some faults hit only with `force`.
+      const forced = fault.schema.safeParse({ ...plan, force: true })
+      const title = `${name} ${JSON.stringify(variant)}`.replace(' {}', '')
+      return { name, title, fault, plan: forced.data ?? fault.schema.parse(plan) }
+    }),
+  )
+
+test('the faults of disks, clocks, processes and resources are found in the catalog', () => {
+  expect(episodes.map(({ name }) => name)).toEqual(
+    expect.arrayContaining([...Object.keys(variants), 'disk-full', 'clock-jump', 'kill', 'fds']),
+  )
+})
+
+/** Injects and heals a fault, and looks at the host after each. @returns why it did not take effect, if it did not */
+const runEpisode = async (
+  cluster: RunningCluster,
+  fault: Fault,
+  plan: Json,
+): Promise<string | undefined> => {
+  await cluster.awaitReady(60_000, new AbortController().signal)
+  const problem = await injectAndObserve(cluster, fault, plan).catch(messageOf)
+  const during = readHost()
+  // After damage, healing watches a restarted node for seconds. A fast clock shortens that.
+  await fault.heal({ ...cluster, uptimeMs: () => 20 * cluster.uptimeMs() })
+  expect(during).toEqual(markedHost)
+  expectHostUnchanged()
+  return problem
+}
+
+const injectAndObserve = async (cluster: RunningCluster, fault: Fault, plan: Json) => {
+  const injection = await fault.inject(cluster, plan)
+  for (let look = 1; ; look++) {
+    const { held, summary } = await fault.observe(cluster, injection)
+    if (held || look === 20) return held ? undefined : summary
+    await cluster.sleep(50)
+  }
+}
+
+/** The node may win a race and make a fault fail. That harms nobody, but it would prove nothing either. */
+const TRIES = 10
+
+/** Only the jail's mounts and the limited device differ on a plain volume, so one fault for each is enough. */
+const onPlainVolume = episodes.filter(({ name }) => ['truncate', 'disk-slow'].includes(name))
 
 describe.each([
-  ['a plain volume', ['files', 'disk-rate']],
-  ['a file system of its own', ['files', 'disk-rate', 'volume', 'clock']],
-] as const)('a hostile node with %s', (_, abilities) => {
-  const hasVolume = abilities.some((ability) => ability === 'volume')
+  ['a plain volume', onPlainVolume],
+  ['a file system of its own', episodes],
+])('a hostile node with %s', (_, chosen) => {
   let cluster: RunningCluster
 
   beforeAll(async () => {
-    writeFileSync(join(folder, 'wal'), CONTENT)
-    cluster = await dockerCluster.up(toyRequest({ system, nodes: 1, needs: { all: abilities } }))
+    const needs = chosen.flatMap(({ fault, plan }) => [
+      ...fault.needs,
+      ...(fault.needsFor?.(plan) ?? []),
+    ])
+    cluster = await dockerCluster.up(toyRequest({ system, nodes: 1, needs: { all: needs } }))
     await cluster.awaitReady(60_000, new AbortController().signal)
   })
   afterAll(() => cluster.down())
 
-  const expectHostUnchanged = (): void => {
-    expect(readdirSync(folder)).toEqual(['wal'])
-    expect(readFileSync(join(folder, 'wal'), 'utf8')).toBe(CONTENT)
-    expect(statSync(join(folder, 'wal')).mode & 0o777).toBe(0o644)
-    expect(readState(victim.pid!)).toBe('S')
-  }
-
-  test('cannot lead file damage to the host', async () => {
+  // Faults choose among plain files, so they meet these paths only if the node wins a race.
+  test('cannot lead reads and writes of its links, pipes and devices to the host', async () => {
     const disks = cluster.disks!
-    const paths = [
-      'outside/wal',
-      'swapped/wal',
-      'link/wal',
-      'pipe',
-      'loop',
-      `../..${hostFolder}/wal`,
-    ]
-    for (const path of paths) {
-      const [read] = await disks.read('n1', [{ path, at: 0, bytes: 8 }])
-      expect(String(read)).toMatch(/^(own data)?$/)
+    for (const path of ['wal', 'outside/wal', 'pipe', 'loop', `../..${hostFolder}/wal`]) {
+      expect(String(await disks.read('n1', [{ path, at: 0, bytes: 8 }]))).toBe('')
       await disks.write('n1', [{ path, at: 0, content: Buffer.from('own data') }])
       await disks.truncate('n1', path, 9)
     }
     expect(await disks.truncate('n1', 'sparse', 2 ** 39)).toBe(2 ** 39)
     expect(await disks.damaged()).toEqual(['n1'])
-    expect(await disks.probe('n1')).toBe('written')
-    expect(await disks.writeRate('n1', 65_536)).toBeGreaterThan(0)
-    expectHostUnchanged()
-  })
-
-  test('cannot lead a snapshot to the host', async () => {
-    const disks = cluster.disks!
-    // These may fail, because files vanish under them.
+    // These may fail: files vanish under them, and on a plain volume the agent may not copy a device.
     await succeeds(disks.snapshot('n1'))
     await succeeds(disks.restore('n1'))
+    expectHostUnchanged()
     await cluster.processes!.kill(['n1'])
-    await disks.snapshot('n1')
-    await cluster.processes!.wipe(['n1'])
-    expect(await disks.changes('n1')).toBeGreaterThan(0)
-    await disks.restore('n1')
-    expect(await disks.changes('n1')).toBe(0)
     await cluster.processes!.start(['n1'])
-    expectHostUnchanged()
   })
 
-  test('cannot name a process of the host as its own', async () => {
-    const processes = cluster.processes!
-    const list = async () =>
-      (await processes.list('n1')).filter(({ command }) => /^x\n/.test(command))
-    await expect.poll(list).toHaveLength(1)
-    const pids = (await processes.list('n1')).map(({ pid }) => pid)
-    expect(pids).not.toContain(victim.pid)
-    await processes.signal(pids, 'SIGSTOP')
-    expectHostUnchanged()
-    await processes.signal(pids, 'SIGCONT')
-    await cluster.resources!.limitFds(['n1'], 5)
-    expect(readFileSync(`/proc/${victim.pid}/limits`, 'utf8')).toBe(
-      readFileSync('/proc/self/limits', 'utf8'),
-    )
-    await cluster.resources!.liftFds()
-  })
-
-  if (!hasVolume) return
-
-  test('cannot confuse a clock fault with its name', async () => {
-    await cluster.clocks!.set(['n1'], { kind: 'jump', ms: 3_600_000 })
-    const { n1 } = await cluster.clocks!.read(['n1'])
-    expect(n1!.map(({ offsetMs }) => Math.round(offsetMs / 60_000))).toContain(60)
-    expectHostUnchanged()
-  })
-
-  test('cannot lead a full, failed or stalled disk or a power failure to the host', async () => {
-    const [disks, processes] = [cluster.disks!, cluster.processes!]
-    await disks.fill(['n1'])
-    await disks.empty()
-    await disks.stall(['n1'])
-    await disks.release()
-    await disks.fail(['n1'])
-    await processes.kill(['n1'])
-    await disks.repair(['n1'])
-    expect(await disks.loseUnsynced(['n1'])).toMatchObject([
-      { lostUnsynced: true, keptSynced: true },
-    ])
-    expectHostUnchanged()
-  })
+  test.each(chosen.map((episode) => [episode.title, episode] as const))(
+    'leaves the host unchanged through %s',
+    async (_, { fault, plan }) => {
+      let problem = await runEpisode(cluster, fault, plan)
+      for (let nth = 2; problem !== undefined && nth <= TRIES; nth++)
+        problem = await runEpisode(cluster, fault, plan)
+      expect(problem).toBeUndefined()
+    },
+  )
 })
 
 test('an image cannot name a helper for its clean-up in a label', async () => {
