@@ -7,6 +7,8 @@ import chalk from 'chalk'
 import { quote } from 'shlex'
 import type { CaseRecord } from '../../results/ci/record.ts'
 import { defined } from '../../results/defined.ts'
+import { formatParameters } from '../../results/run-parameters.ts'
+import { formatSystem } from '../../results/user-system.ts'
 import { conclusionFields, recordCase } from '../ci/case-record.ts'
 import { JUnitFile } from '../ci/junit-file.ts'
 import { classifyError } from '../classify-error.ts'
@@ -17,8 +19,7 @@ import { coverageDocument, describeCounts, describeCoverage } from '../hunt/cove
 import type { Hunt } from '../hunt/draw.ts'
 import { type HuntResult, runHunt } from '../hunt/hunt.ts'
 import type { Minimized } from '../minimize/minimize.ts'
-import { maskSecrets } from '../secrets.ts'
-import { defineCommand, printJson, warn } from './command.ts'
+import { type Arguments, defineCommand, printJson, warn } from './command.ts'
 import { huntOptions, huntParameters, withHunt } from './hunt-options.ts'
 import { describeMinimized, minimizedDocument } from './minimized.ts'
 import { junitOption, parseSeeds, seedsOption } from './shared-options.ts'
@@ -26,17 +27,19 @@ import { systemArgument } from './system-options.ts'
 
 const PROGRESS_MS = 5000
 
+const options = {
+  ...huntOptions,
+  seeds: seedsOption,
+  all: { type: 'flag', summary: 'continue after a violation, and count them', group: 'search' },
+  ...junitOption,
+} as const
+
 export const huntCommand = defineCommand({
   command: 'hunt [system]',
   describe: 'search for bugs: execute many runs and minimize the first violation',
   positional: systemArgument,
   parameters: huntParameters,
-  options: {
-    ...huntOptions,
-    seeds: seedsOption,
-    all: { type: 'flag', summary: 'continue after a violation, and count them', group: 'search' },
-    ...junitOption,
-  },
+  options,
   examples: [
     ['hunt raft --bug RA3 --budget 60s', 'a stale read, minimized to a few operations and faults'],
     ['hunt raft --seeds 1..1000', 'a thousand runs of the correct build'],
@@ -79,7 +82,7 @@ export const huntCommand = defineCommand({
           )
           return undefined
         }))
-      await junit?.write([recordHunt(hunt, hunted, minimized)])
+      await junit?.write([recordHunt(hunt, formatHuntCommand(hunt, args), hunted, minimized)])
       if (args.json) printDocument(hunted, minimized)
       else printResults(hunted, minimized)
       return [summary]
@@ -109,14 +112,30 @@ const printResults = (
   if (summary.expected !== undefined) console.log(summary.expected)
 }
 
+/** The command that repeats a hunt. The system and its options come from `hunt`, because the command line may contain secrets. */
+const formatHuntCommand = (hunt: Hunt, args: Arguments<typeof options>): string => {
+  const { parameters, plan, seeds, runs } = args
+  const budget = args.budget && `${args.budget / 1000}s`
+  const search = Object.entries(defined({ plan, seeds, runs, budget }))
+  const words = [
+    ...formatSystem(hunt.userSystem ?? hunt.system),
+    ...formatParameters(parameters),
+    ...(parameters.faults?.length === 0 ? ['--faults', 'none'] : []),
+    ...Object.entries(hunt.options).flatMap(([name, value]) => ['--option', `${name}=${value}`]),
+    ...search.flatMap(([name, value]) => [`--${name}`, String(value)]),
+    ...(args.all ? ['--all'] : []),
+  ]
+  return `npx schism hunt ${words.map(quote).join(' ')}`
+}
+
 /** Describes a hunt as one test case: its minimized run, or the totals of all runs. */
 const recordHunt = (
   hunt: Hunt,
+  place: string,
   { coverage, summary }: HuntResult,
   minimized: Minimized | undefined,
 ): CaseRecord => {
   const name = `hunt ${hunt.system}`
-  const place = `npx schism ${process.argv.slice(2).map(maskSecrets).map(quote).join(' ')}`
   const { tookMs, runs } = coverage
   if (minimized !== undefined) {
     const { run } = minimized
