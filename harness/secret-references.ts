@@ -20,6 +20,10 @@ const OWN_VARIABLE = 'SCHISM_PASSWORD'
 
 export const hasReference = (text: string): boolean => text.search(REFERENCE) >= 0
 
+/** The names of the variables that a text refers to. */
+export const listReferences = (text: string): readonly string[] =>
+  [...text.matchAll(REFERENCE)].map(([, name]) => name!)
+
 const listVariables = (): readonly (readonly [name: string, value: string])[] =>
   Object.entries(process.env).flatMap(([name, value]) =>
     value && /^[A-Za-z_]\w*$/.test(name) ? [[name, value] as const] : [],
@@ -63,12 +67,18 @@ export const hideSecrets = (text: string): string => {
   return replacePasswords(hidden, referToSecret)
 }
 
+/** The user has not chosen the names of the variables that schism creates, so messages must explain them. */
+export const explainVariable = (name: string): string =>
+  name.startsWith(OWN_VARIABLE)
+    ? `variable ${name} (for a password that was written in the command or the configuration)`
+    : `variable ${name}`
+
 /** The value of a variable that a run needs. @throws UsageError if it is not set */
 export const requireVariable = (name: string): string => {
   const value = ownValue(process.env, name)
   if (value !== undefined) return value
   throw new UsageError(
-    `variable ${name} is not set: the run needs it, and schism does not store values that may be secret`,
+    `${explainVariable(name)} is not set: the run needs it, and schism does not store values that may be secret`,
   )
 }
 

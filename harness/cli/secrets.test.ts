@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { split } from 'shlex'
 import { afterAll, expect, test } from 'vitest'
+import { findDifference, listNeededVariables, readInputs } from '../queue/inputs.ts'
 import { commandIn } from '../testing/command.ts'
 import { ESCAPE, isLeak, listLeaks, SECRET } from '../testing/leaky.ts'
 import { startSchism } from '../testing/queue.ts'
@@ -123,6 +124,28 @@ test('a hunt, its child processes and its finding show no secret, and neither do
     server.child.kill()
     await server.child
   }
+})
+
+test('the JUnit file of a hunt names the variable of a password, also of one that is too short to mask', async () => {
+  const hunt = 'hunt ./store.mjs --cluster sim --time-limit 1 --faults none'
+  const more = '-o password=pw1 --runs 1 --jobs 1 --junit results/hunt.xml'
+  await run({}, ...`${hunt} ${more}`.split(' '))
+  const junit = read('hunt.xml').replaceAll('&apos;', "'")
+  expect(junit).toContain(`npx schism ${hunt} --option 'password={env:SCHISM_PASSWORD}' --runs 1"`)
+  expect(junit).not.toContain('pw1')
+})
+
+test('a worker takes no runs that need a variable which it lacks', () => {
+  const userSystem = { program: 'node {env:IN_COMMAND} {env:MISTYPED}', workload: 'echo' }
+  const options = { password: '{env:IN_OPTION}' }
+  const runs = [{ system: 'a', userSystem, options, variables: { IN_FILE: null, PLAIN: 'yes' } }]
+  const needed = ['IN_COMMAND', 'IN_OPTION', 'IN_FILE']
+  for (const name of [...needed, 'PLAIN']) process.env[name] = 'x'
+  const inputs = { ...readInputs([]), variables: listNeededVariables(runs) }
+  expect(inputs.variables).toEqual(needed)
+  expect(findDifference(inputs)).toBeUndefined()
+  delete process.env.IN_OPTION
+  expect(findDifference(inputs)).toContain('variable IN_OPTION is not set there')
 })
 
 // Each has a password of its own, because this process knows those of earlier commands.

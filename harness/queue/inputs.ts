@@ -2,7 +2,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execaSync } from 'execa'
-import type { SystemSpec } from '../../results/run.ts'
+import type { RunSpec, SystemSpec } from '../../results/run.ts'
+import { explainVariable, listReferences } from '../secret-references.ts'
 import { version } from '../version.ts'
 import { digestOf } from '../vm/cache.ts'
 
@@ -13,6 +14,8 @@ export interface Inputs {
   readonly files: Readonly<Record<string, string>>
   /** The commit of the working directory, if runs read files: these may import or build others. */
   readonly commit?: string | undefined
+  /** The names of the variables that runs need, because jobs carry no secrets. */
+  readonly variables?: readonly string[] | undefined
 }
 
 const CODE = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
@@ -53,6 +56,20 @@ const listSystemFiles = (system: SystemSpec['userSystem']): readonly string[] =>
   return 'program' in system ? system.program.split(' ') : []
 }
 
+/**
+ * The variables whose values the runs take from the environment of a worker. Those that this process lacks are left out:
+ * their names may be mistyped, and the command would wait forever for a worker that has them.
+ */
+export const listNeededVariables = (
+  runs: readonly (SystemSpec & Partial<Pick<RunSpec, 'options'>>)[],
+): string[] => {
+  const names = runs.flatMap(({ userSystem, options, variables = {} }) => [
+    ...listReferences(JSON.stringify([userSystem, options])),
+    ...Object.keys(variables).filter((name) => variables[name] === null),
+  ])
+  return [...new Set(names)].filter((name) => name in process.env)
+}
+
 const digestFile = (path: string): string | undefined =>
   existsSync(path) && statSync(path).isFile() ? digestOf(readFileSync(path)) : undefined
 
@@ -70,7 +87,8 @@ export const readInputs = (paths: readonly string[]): Inputs => {
 }
 
 /** Says how this process differs from the coordinator, and what to do; undefined if it does not. */
-export const findDifference = ({ schism, files, commit }: Inputs): string | undefined => {
+export const findDifference = (inputs: Inputs): string | undefined => {
+  const { schism, files, commit, variables = [] } = inputs
   if (schism !== identifyBuild())
     return `it has schism ${identifyBuild()}, expected ${schism}; install that version and start it again`
   // Runs load their code from the disk.
@@ -81,6 +99,9 @@ export const findDifference = ({ schism, files, commit }: Inputs): string | unde
     if (own !== digest)
       return `${path} ${own === undefined ? 'is missing there' : 'has other content there'}; ${advice}`
   }
+  const missing = variables.find((name) => !(name in process.env))
+  if (missing !== undefined)
+    return `${explainVariable(missing)} is not set there, and jobs carry no secrets; set it and start the worker again`
   const own = commit && readCommit()
   if (own === undefined || own === commit) return undefined
   return `it is at commit ${own.slice(0, 10)}, expected ${commit!.slice(0, 10)}; check that out`

@@ -8,7 +8,7 @@ import { abilities } from '../plugin/capabilities/abilities.ts'
 import { backends, usualConcurrency } from '../run/backends.ts'
 import { checkQemu } from '../vm/qemu.ts'
 import { Coordinator, type CoordinatorOptions } from './coordinator.ts'
-import { listUserFiles, readInputs } from './inputs.ts'
+import { listNeededVariables, listUserFiles, readInputs } from './inputs.ts'
 import { needsPermission } from './permission.ts'
 import { connect, startLocalRedis } from './redis.ts'
 import { readSigner, SECRET_VARIABLE, Signer } from './signer.ts'
@@ -98,7 +98,10 @@ export const withQueue = async <T>(
           : `started a queue; more workers on this machine can join ${address}`,
       )
     }
-    const inputs = readInputs(request.runs.flatMap(listUserFiles))
+    const inputs = {
+      ...readInputs(request.runs.flatMap(listUserFiles)),
+      variables: listNeededVariables(request.runs),
+    }
     const coordinator = new Coordinator({
       ...request,
       address,

@@ -42,6 +42,7 @@ export const sessionShape = z.object({
   schism: z.string(),
   files: texts,
   commit: z.string().optional(),
+  variables: z.array(z.string()).optional(),
   clusters: z.array(z.enum(clusterNames)),
   store: z.string(),
   state: z.enum(['running', 'stopping', 'ended']),
