@@ -135,9 +135,12 @@ const chooseSystem = (code: Source['code'], named: NamedCode): SystemSpec => {
 }
 
 const noteIgnoredVariables = (recorded: SystemSpec, chosen: SystemSpec): readonly string[] => {
-  const names = Object.keys(recorded.variables ?? {}).join(', ')
-  if (names === '' || chosen.variables !== undefined) return []
-  return [`its variables (${names}) are taken from your environment, not from the run`]
+  const names = Object.keys(recorded.variables ?? {})
+  if (names.length === 0 || chosen.variables !== undefined) return []
+  const note = `its variables (${names.join(', ')}) are taken from your environment, not from the run`
+  // This is no error: the user's compose file may have a default, or an `.env` beside it.
+  const missing = names.filter((name) => !(name in process.env)).join(', ')
+  return [missing === '' ? note : `${note}; not set there: ${missing}`]
 }
 
 interface Source {
