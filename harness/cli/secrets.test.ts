@@ -31,7 +31,7 @@ write(
   `import store from '${testing}/simulated-store.mjs'
   const open = async (context) => {
     const { password } = context.options
-    if (password !== '${SECRET}') throw new Error('wrong password')
+    if (!['${SECRET}', 'pw1'].includes(password)) throw new Error('wrong password')
     if (context.options.mode !== 'correct') console.error('\\u001b[2J connecting with', password)
     const client = await store.clients['read-write'](context)
     let calls = 0
