@@ -127,10 +127,10 @@ describe('code that a received file names', () => {
     write('own.json', planOf('status', 'list_queues'))
     const entry = { system: 'rabbitmq', workload: 'commands', plan: 'own.json' }
     write('schism.config.json', { findings: 'findings', runs: [entry] })
-    receive(finding, 'findings/one')
+    receive(finding, 'findings/rabbitmq/one')
     const list = (statement: string) => {
       const schedule = planOf(statement)
-      edit('findings/one/plan.json', { ...commands, systemVersion: undefined, schedule })
+      edit('findings/rabbitmq/one/plan.json', { ...commands, systemVersion: undefined, schedule })
       // This shard is empty, so nothing runs.
       return schism('ci --shard 9/9')
     }
