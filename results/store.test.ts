@@ -56,6 +56,13 @@ describe('a store', () => {
     expect(readdirSync(folder).sort()).toEqual(['logs', 'run.json', 'verdict.json'])
   })
 
+  test('keeps a file named latest that is no link', () => {
+    const store = mkdtempSync(join(root, 'occupied-'))
+    writeFileSync(join(store, 'latest'), 'precious')
+    createRunFolder(store, 'a')
+    expect(readFileSync(join(store, 'latest'), 'utf8')).toBe('precious')
+  })
+
   test('that does not exist holds no runs', () => {
     expect(listRuns(join(root, 'nowhere'))).toEqual([])
   })

@@ -13,6 +13,7 @@ import {
   constants,
   existsSync,
   ftruncateSync,
+  lstatSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -200,10 +201,12 @@ const takeBack = (file: number, length: number): void => {
   }
 }
 
-/** `latest` is a convenience: a file system without links must not cost the run. */
+/** `latest` is a convenience: a file system without links must not cost the run, and a user's file of that name stays. */
 export const pointLatest = (store: string, id: string): void => {
   const aside = join(store, `.${LATEST}.${process.pid}.tmp`)
   try {
+    const present = lstatSync(join(store, LATEST), { throwIfNoEntry: false })
+    if (present?.isSymbolicLink() === false) return
     symlinkSync(id, aside)
     renameSync(aside, join(store, LATEST))
   } catch {

@@ -1,6 +1,6 @@
 /** Minimizes a violation on any backend, and stores the smallest run as a finding. */
 import { existsSync, rmSync } from 'node:fs'
-import { basename, dirname } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { errorsOf, hasReason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { pointLatest } from '../../results/store.ts'
@@ -169,9 +169,13 @@ export class ExecutedCandidates implements Candidates {
 
   /** Removes the stored candidates, and makes the one that stays the latest run. */
   removeFoldersExcept(kept: string | undefined): void {
-    for (const folder of this.folders.splice(0))
+    const folders = this.folders.splice(0)
+    for (const folder of folders)
       if (folder !== kept) rmSync(folder, { recursive: true, force: true })
-    if (kept !== undefined && existsSync(kept)) pointLatest(dirname(kept), basename(kept))
+    if (kept === undefined || !existsSync(kept)) return
+    // A received run lies outside the store of the candidates, in a folder that schism must not write to.
+    const isInStore = folders.some((folder) => resolve(folder, '..') === resolve(kept, '..'))
+    if (isInStore) pointLatest(dirname(kept), basename(kept))
   }
 
   private report(spec: Job['spec'], result: RunResult, isShown: boolean | undefined): void {
