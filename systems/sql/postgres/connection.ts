@@ -34,6 +34,19 @@ const cancel = (client: Client, endpoint: Endpoint): void => {
     .end(request)
 }
 
+/** The driver parses answers in its handler of `data`, and throws there on garbage. That must only break the connection. */
+class GuardedSocket extends Socket {
+  override emit(event: string | symbol, ...values: unknown[]): boolean {
+    if (event !== 'data') return super.emit(event as string, ...values)
+    try {
+      return super.emit(event as string, ...values)
+    } catch (error) {
+      this.destroy(new Error(`the driver cannot read the server's answer: ${String(error)}`))
+      return true
+    }
+  }
+}
+
 export interface Habits {
   readonly limitMs?: number
   /** The isolation level of every transaction, as PostgreSQL names it. */
@@ -78,7 +91,7 @@ export class Connection implements SqlConnection {
       ...(habits.commit === undefined ? {} : { synchronous_commit: habits.commit }),
     }
     const endpoint = node.endpoint(SERVER_PORT)
-    const socket = new Socket()
+    const socket = new GuardedSocket()
     const client = new Client({
       ...endpoint,
       stream: () => socket,

@@ -1,0 +1,17 @@
+import { createServer } from 'node:net'
+import { afterAll, expect, test } from 'vitest'
+import { Loopback, onLoopback } from '../../../harness/testing/loopback.ts'
+import { Connection } from './connection.ts'
+
+const loopback = new Loopback()
+afterAll(() => loopback.stop())
+
+test('an answer on which the parser throws breaks only the connection', async () => {
+  const unknownAuthentication = Buffer.from('520000000800000063', 'hex')
+  const port = await loopback.listen(
+    createServer((socket) => socket.once('data', () => socket.write(unknownAuthentication))),
+  )
+  await expect(Connection.open(onLoopback(port).node)).rejects.toThrow(
+    "cannot read the server's answer",
+  )
+})
