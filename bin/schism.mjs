@@ -1,13 +1,18 @@
 #!/usr/bin/env node
 // The command's first lines: Node exits with 1 on an uncaught error, which would read as
-// "violation found", so anything that escapes is a bug of schism's own: 255.
+// "violation found", so anything that escapes outside a run is a bug of schism's own: 255.
 import { existsSync } from 'node:fs'
 
+/** Absent until schism is built and loaded. */
+let uncaught
+
 process.on('uncaughtException', (error) => {
+  const isTaken = uncaught?.passToRuns(error)
+  if (process.argv.includes('--verbose') && error instanceof Error) console.error(error.stack)
+  if (isTaken) return
   console.error(
     `schism: a bug in schism: ${error instanceof Error ? error.message : String(error)}`,
   )
-  if (process.argv.includes('--verbose') && error instanceof Error) console.error(error.stack)
   process.exit(255)
 })
 process.on('unhandledRejection', (error) => {
@@ -26,4 +31,5 @@ if (!existsSync(entry)) {
   const { build } = await import('../scripts/setup.mjs')
   build()
 }
+uncaught = await import(new URL('uncaught.js', entry).href)
 await import(entry.href)

@@ -14,12 +14,14 @@ import { ReusedClusters } from '../cluster/reuse.ts'
 import { failuresOf } from '../errors.ts'
 import { measureActivity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
+import { withReasons } from '../judge/record.ts'
 import { succeeds } from '../promises.ts'
 import { backends } from '../run/backends.ts'
 import { planRun } from '../run/plan.ts'
 import { Progress } from '../run/progress.ts'
 import { runInStore } from '../run/run.ts'
 import { runInMemory } from '../run/simulate.ts'
+import { withUncaught } from '../uncaught.ts'
 import { createEnvironment, loadSystem, type ResolvedSystem } from '../user-systems/resolve.ts'
 import {
   type ExecutorOptions,
@@ -123,7 +125,10 @@ const simulate = async (
   { catalog }: ResolvedSystem,
   limits: CheckLimits,
 ): Promise<Untimed> => {
-  const simulated = await runInMemory(run, catalog, limits)
+  const simulated = await withUncaught(async (uncaught) => {
+    const ended = await runInMemory(run, catalog, limits)
+    return { ...ended, verdict: withReasons(ended.verdict, await uncaught.takeReasons()) }
+  })
   const { verdict, history, situations, executed, simulatedS } = simulated
   return {
     verdict,

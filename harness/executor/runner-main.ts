@@ -6,6 +6,7 @@ import { classifyError } from '../classify-error.ts'
 import { Interrupted } from '../errors.ts'
 import { guardOutput } from '../output-guard.ts'
 import { oneAtATime, succeeds } from '../promises.ts'
+import { hasAbortedRun, passToRuns } from '../uncaught.ts'
 import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
 import { JobRunner } from './job-runner.ts'
 
@@ -45,11 +46,15 @@ process.on('message', (message: ToRunner) => {
   current = { job, interrupt: new AbortController() }
   const { signal } = current.interrupt
   const machine = { progress: (line: string) => void send({ line }) }
-  void inTurn(async () => send({ result: await runner.run(job, { ...options, signal, machine }) }))
+  void inTurn(async () => {
+    const result = await runner.run(job, { ...options, signal, machine })
+    await send(hasAbortedRun() ? { result, isLast: true } : { result })
+  })
 })
 process.on('disconnect', close)
 process.on('SIGTERM', close)
 process.on('uncaughtException', (error) => {
+  if (passToRuns(error)) return
   if (current === undefined) return end()
   void send({ result: failedResult(current.job, classifyError(error)), isLast: true }).then(end)
 })

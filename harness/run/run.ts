@@ -1,7 +1,7 @@
 /**
- * One run, from plan to verdict. Whatever happens (a fault without effect, a node that dies, Ctrl-C), faults are
- * healed, the history is kept and checked, and the containers are removed. Infrastructure problems are listed beside
- * the verdict and never replace it.
+ * One run, from plan to verdict. Whatever happens (a fault without effect, a node that dies, an uncaught error,
+ * Ctrl-C), faults are healed, the history is kept and checked, and the containers are removed. Infrastructure problems
+ * are listed beside the verdict and never replace it.
  */
 
 import { existsSync } from 'node:fs'
@@ -28,6 +28,7 @@ import { judgeRun, type Reported } from '../judge/judge.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { withReasons } from '../judge/record.ts'
 import { maskSecrets } from '../secrets.ts'
+import { type Uncaught, withUncaught } from '../uncaught.ts'
 import { cleanLogs, withCleanEvents } from './clean-records.ts'
 import type { Progress } from './progress.ts'
 import { revealOptions } from './secret-options.ts'
@@ -74,15 +75,20 @@ const STEP_MS = 120_000
  * Executes a run in a new folder of the store. Never throws because of the cluster or the tested system.
  * @throws StoreError if the folder cannot be made
  */
-export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
+export const runInStore = (asked: RunOptions): Promise<StoredResult> =>
+  withUncaught((uncaught) => runAndJudge(asked, uncaught))
+
+const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<StoredResult> => {
   const options = { ...asked, run: withClockOrigin(asked) }
   const { store, progress, limits, reportMode, withActivity, signal } = options
   const revealed = revealOptions(options.run, asked.catalog)
   const folder = createRunFolder(store, options.run.id)
   writeRun(folder, options.run)
-  const testRun = createTestRun(folder, options, revealed)
+  const testRun = createTestRun(folder, options, revealed, uncaught)
   const reasons: Reason[] = []
   const handleProblem = (reason: Reason): void => {
+    // An uncaught error stops the run as Ctrl-C does, but has a reason of its own.
+    if (reason.code === 'interrupted' && uncaught.signal.aborted) return
     reasons.push(reason)
     // The problem may be that the history cannot be written.
     failuresOf(() => testRun.warn(reason.message))
@@ -97,6 +103,7 @@ export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
   }
   progress.start()
   await testRun.executeAndHeal(handleProblem)
+  for (const reason of await uncaught.takeReasons()) handleProblem(reason)
   if (signal.aborted) reasons.unshift(INTERRUPTION)
   await attempt('closing the history', () => testRun.close())
   const executed = mapTexts(testRun.executedSchedule(), maskSecrets)
@@ -112,10 +119,11 @@ export const runInStore = async (asked: RunOptions): Promise<StoredResult> => {
     judgeRun({ path: folder, reasons: known, withActivity }, limits, reportMode),
     attempt('removing the cluster', () => testRun.removeCluster()),
   ])
+  for (const reason of await uncaught.takeReasons()) handleProblem(reason)
   progress.stop()
   if (checked.status === 'rejected') throw checked.reason
   let judged = checked.value
-  // Rare: the containers could not be removed. The report must mention it.
+  // Rare: the containers could not be removed, or a driver threw late. The report must mention it.
   if (reasons.length > 0) {
     const verdict = withReasons(judged.verdict, reasons)
     judged = await judgeRun({ path: folder, verdict, withActivity }, limits, reportMode)
@@ -131,7 +139,12 @@ const withClockOrigin = ({ run, environment: { origin } }: RunOptions): RunRecor
   origin === undefined ? run : { ...run, clockOrigin: origin.toISOString() }
 
 /** @param revealed the run with the secrets of its options, which must not be stored */
-const createTestRun = (folder: string, options: RunOptions, revealed: RunRecord): RunPhases => {
+const createTestRun = (
+  folder: string,
+  options: RunOptions,
+  revealed: RunRecord,
+  uncaught: Uncaught,
+): RunPhases => {
   const { run, catalog, environment, progress, signal } = options
   const context: RemoteContext = {
     run: revealed,
@@ -140,7 +153,8 @@ const createTestRun = (folder: string, options: RunOptions, revealed: RunRecord)
     onReady: (known) => writeRun(folder, { ...known, options: run.options }),
     onEvent: (event) => progress.handleEvent(event),
     printLine: (line) => progress.printLine(line),
-    signal,
+    signal: AbortSignal.any([signal, uncaught.signal]),
+    overdue: uncaught.overdue,
   }
   return 'createPhases' in environment
     ? environment.createPhases(context)

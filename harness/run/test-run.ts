@@ -53,8 +53,10 @@ export interface RunContext {
   readonly onEvent: (event: HistoryEvent) => void
   /** Shows a line to the user. */
   readonly printLine: (line: string) => void
-  /** Aborts when the user interrupts the run. */
+  /** Aborts when the user or an uncaught error interrupts the run. */
   readonly signal: AbortSignal
+  /** Resolves if the aborted run does not stop. Faults are then healed without waiting for it. */
+  readonly overdue?: Promise<void>
 }
 
 /** The time for each step between the last operation and the last heal, ms. */
@@ -125,10 +127,11 @@ export class TestRun {
 
   /** Executes the run and heals all faults. @param onProblem is told what went wrong with the infrastructure */
   async executeAndHeal(onProblem: (problem: Reason) => void): Promise<void> {
-    const { environment } = this.options
+    const { environment, overdue } = this.options
+    const execute = () => (overdue ? Promise.race([this.execute(), overdue]) : this.execute())
     const finish = async () => this.cluster?.finish?.((one) => this.recorder.recordObservation(one))
     const reported = new Set<unknown>()
-    for (const work of [() => this.execute(), () => this.heal(), finish])
+    for (const work of [execute, () => this.heal(), finish])
       try {
         await environment.drive(work())
       } catch (error) {
