@@ -39,7 +39,8 @@ const readLines = (folder: string): readonly HistoryEvent[] =>
 describe('a store', () => {
   test('keeps runs, points latest at the newest and lists them newest first', () => {
     const store = join(root, 'runs')
-    const { run, verdict } = sampleRun('set')
+    const { run: sample, verdict } = sampleRun('set')
+    const run = { ...sample, command: 'npx schism test redis-sentinel' }
     for (const id of ['20260102T000000Z-a', '20260103T000000Z-b']) {
       const folder = createRunFolder(store, id)
       writeRun(folder, { ...run, id })
