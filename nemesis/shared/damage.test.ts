@@ -64,3 +64,14 @@ test('a glob that could take minutes to match is refused', () => {
     false,
   ])
 })
+
+test.each(['**/{?,?}+X', '[a-z]+[a-z]+X', '*|*X', `{${'?,'.repeat(50)}?}X`, '*'.repeat(40)])(
+  'the glob %s, which could repeat or branch without limit, is refused',
+  (glob) => {
+    expect(damageFields.glob.safeParse(glob).success).toBe(false)
+  },
+)
+
+test.each(['**/[0-9]*.sst', 'rabbit@n1/**/*', 'base/[^_]*'])('the glob %s is accepted', (glob) => {
+  expect(damageFields.glob.safeParse(glob).success).toBe(true)
+})

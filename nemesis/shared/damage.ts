@@ -32,11 +32,19 @@ import {
 import { nodeNames, readStates } from './nodes.ts'
 
 const SIMPLE_GLOB =
-  'expected at most 3 stars (** counts as one), 2 pairs of braces, and no parentheses'
+  'expected at most 3 stars (** counts as one), 2 pairs of braces, 6 commas and 200 characters: ' +
+  'letters, digits, spaces, classes such as [0-9], and * ? { , } / . _ - @ = : ~ # %'
 
-/** The time for matching a name grows exponentially with these, and a plan may come from anywhere. */
-const isSimpleGlob = (glob: string): boolean =>
-  (glob.match(/\*+/g) ?? []).length <= 3 && glob.split('{').length <= 3 && !/[()]/.test(glob)
+/** The matcher passes other characters, such as `+`, on to a regular expression. */
+const GLOB_SYNTAX = /^(?:[\p{L}\p{N} *?{,}/._@=:~#%-]|\[\^?[\w-]+\])*$/u
+
+/** The time for matching a name grows exponentially with these counts, and a plan may come from anywhere. */
+const isSimpleGlob = (glob: string): boolean => {
+  const count = (pattern: RegExp) => (glob.match(pattern) ?? []).length
+  const isSmall =
+    glob.length <= 200 && count(/\*\*?/g) <= 3 && count(/\{/g) <= 2 && count(/,/g) <= 6
+  return isSmall && GLOB_SYNTAX.test(glob)
+}
 
 /** The fields of every plan that damages files. */
 export const damageFields = {
