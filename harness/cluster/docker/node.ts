@@ -53,6 +53,16 @@ const bindsOf = ({ binds = [] }: ContainerSettings): MountConfig =>
     ReadOnly: true,
   }))
 
+/** The arguments with which tar packs a file or a folder under another name. Both names may come from a compose file. */
+export const archiveArguments = (source: string, newName: string): readonly string[] => {
+  const pattern = basename(source).replaceAll(/[.*[\]^$\\,]/g, '\\$&')
+  const replacement = newName.replaceAll(/[&\\,]/g, '\\$&')
+  const rename = `flags=rh;s,^${pattern}\\(/\\|$\\),${replacement}\\1,`
+  // Without these, tar reads a name as an option, and replaces escapes such as `\056` in it.
+  const literally = ['--no-unquote', '-C', dirname(source), '--', basename(source)]
+  return ['-c', '--transform', rename, ...literally]
+}
+
 /** Copies a file or a folder into a container that does not run, with its owners and modes. */
 const copyInto = async (
   container: Container,
@@ -62,12 +72,7 @@ const copyInto = async (
   const source = await realpath(from)
   // If only volumes can be written to, a folder's content can be put there, but not the folder.
   const isContent = readOnly === true && (await stat(source)).isDirectory()
-  // Otherwise the archive renames it to the name that it has in the container.
-  const name = basename(source).replaceAll(/[.*[\]^$\\,]/g, '\\$&')
-  const rename = `flags=rh;s,^${name}\\(/\\|$\\),${basename(to)}\\1,`
-  const argv = isContent
-    ? ['-C', source, '-c', '.']
-    : ['-C', dirname(source), '--transform', rename, '-c', basename(source)]
+  const argv = isContent ? ['-C', source, '-c', '.'] : archiveArguments(source, basename(to))
   const tar = execa('tar', argv, { buffer: false, reject: false })
   await container.putArchive(tar.stdout, { path: isContent ? to : dirname(to) })
   if ((await tar).failed) throw new EnvironmentError(`cannot read all of ${from}`)
