@@ -14,7 +14,7 @@ import { looksLikeFile } from '../judge/user-file.ts'
 import { isSeeded } from '../minimize/finding.ts'
 import { planRun } from '../run/plan.ts'
 import { findDifferences, readFinding, specifyFinding } from '../run/request.ts'
-import { formatCode, isPartOf, listCode, listTextOptions } from '../run/trust.ts'
+import { formatCode, isPartOf, listCode, listTextOptions, warnOfRights } from '../run/trust.ts'
 import { type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
 import { type Case, type CaseContext, chooseCaseCluster, withPlace } from './case.ts'
 import { makeEntryCases } from './entry.ts'
@@ -132,7 +132,7 @@ const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Ca
   const what = missing.some(({ statements }) => statements) ? 'its plan' : 'it'
   throw new UsageError(
     `this finding runs code that the configuration does not name (${missing.map(formatCode).join(' ')}): ` +
-      `if you trust it, add an entry of ${run.system} with ${what} to "runs"`,
+      `if you trust it, add an entry of ${run.system} with ${what} to "runs"${warnOfRights(missing)}`,
   )
 }
 

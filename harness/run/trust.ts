@@ -92,6 +92,16 @@ export const formatCode = ({ argv }: Code): string =>
     ? `${argv[0]} (not shown, because it has invisible characters)`
     : argv.map(quote).join(' ')
 
+/** The user's consent must not hide among the arguments that a sender has chosen. */
+export const warnOfRights = (all: readonly Code[]): string => {
+  const argv = all.flatMap((code) => code.argv)
+  const options = ['--allow-capability', '--allow-mount'].filter((option) =>
+    argv.some((word) => word.startsWith(option)),
+  )
+  if (options.length === 0) return ''
+  return `. Warning: it asks for ${options.join(' and ')}, with which you give its containers more rights, possibly control of this machine`
+}
+
 const memoryFolder = (): string =>
   resolve(process.env.XDG_STATE_HOME || join(homedir(), '.local/state'), 'schism/trusted')
 
@@ -144,6 +154,6 @@ export const requireTrust = (
   const argv = all.map(formatCode).join(' ')
   const advice = command === undefined ? `add ${argv}` : `run: ${command} ${argv}`
   throw new UsageError(
-    `${place}: names code that you have not run in this folder, so nothing was executed. If you trust it, ${advice}`,
+    `${place}: names code that you have not run in this folder, so nothing was executed${warnOfRights(all)}. If you trust it, ${advice}`,
   )
 }
