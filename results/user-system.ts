@@ -15,7 +15,9 @@ export const composeSystem = z.strictObject({
   ...client,
   helpers: texts.exactOptional().describe('globs of further services to start'),
   port: z.int().min(1).max(65_535).exactOptional().describe('port for clients'),
-  allowCapabilities: texts.exactOptional().describe('capabilities that cap_add may grant'),
+  allowCapabilities: texts
+    .exactOptional()
+    .describe('capabilities and routes that the file may ask for'),
   allowMounts: texts
     .exactOptional()
     .describe('mounts through which containers may reach sockets of the host'),

@@ -47,7 +47,7 @@ export const systemOptions = {
   },
   'allow-capability': {
     ...text,
-    summary: 'with --compose: let cap_add grant this capability, such as NET_ADMIN',
+    summary: 'with --compose: grant a right that the file asks for, such as NET_ADMIN',
     repeats: 'option',
   },
   'allow-mount': {

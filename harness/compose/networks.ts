@@ -12,8 +12,12 @@ interface Participant {
   readonly name: string
 }
 
-export const networkOf = (file: ComposeFile, participants: readonly Participant[]): NetworkPlan => {
-  const services = [...new Set(participants.map(({ service }) => service))]
+/** @param services decide which network is taken; they must be those for which `listSubnets` was checked */
+export const networkOf = (
+  file: ComposeFile,
+  participants: readonly Participant[],
+  services: readonly string[] = [...new Set(participants.map(({ service }) => service))],
+): NetworkPlan => {
   const { main, all } = networksOf(file, services)
   const { ipv4, ipv6 } = subnetsOf(file, services, main)
   const isFirst = ({ service }: Participant, at: number): boolean =>
@@ -28,6 +32,18 @@ export const networkOf = (file: ComposeFile, participants: readonly Participant[
         .map(({ service, name }) => [name, addressesIn(file, service, main)]),
     ),
   }
+}
+
+/** The subnets of the file that the host will route to the containers. */
+export const listSubnets = (
+  file: ComposeFile,
+  services: readonly string[],
+): readonly { readonly network: string; readonly subnet: string }[] => {
+  const { ipv4Subnet, ipv6Subnet, ipv6 } = networkOf(file, [], services)
+  const { main: network } = networksOf(file, services)
+  return [ipv4Subnet, ipv6 ? ipv6Subnet : undefined].flatMap((subnet) =>
+    subnet === undefined ? [] : [{ network, subnet }],
+  )
 }
 
 /** Remarks on what differs from the file's networks. @throws UsageError for impossible addresses */

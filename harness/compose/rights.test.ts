@@ -25,16 +25,25 @@ afterAll(() => {
 })
 
 /** Exit code 253 means that the file was accepted: no engine answers. */
-const testService = (service: object, ...options: readonly string[]) => {
+const testService = (
+  { ipam, ...service }: Record<string, unknown>,
+  ...options: readonly string[]
+) => {
   const services = { a: { image: 'a', ...service } }
   const secrets = { socket: { file: 'sockets/deep/s' } }
-  writeFileSync(join(cwd, 'c.yml'), JSON.stringify({ services, secrets }))
+  const networks = { default: { enable_ipv6: true, ipam } }
+  writeFileSync(join(cwd, 'c.yml'), JSON.stringify({ services, secrets, networks }))
   return commandIn({ cwd })(...split('test --compose c.yml --service a --client redis'), ...options)
 }
 
 test.each([
   [{ cap_add: ['SYS_ADMIN', 'cap_sys_ptrace'] }, /cap_add: SYS_ADMIN gives a container more/],
   [{ cap_add: ['ALL'] }, /ALL gives/],
+  [{ ulimits: { rtprio: 99 } }, /rtprio lets .* --allow-capability SYS_NICE$/],
+  [{ ulimits: { NICE: { soft: 0, hard: -1 } } }, /NICE lets/],
+  [{ ipam: { config: [{ subnet: '203.0.113.0/24' }] } }, /203.0.113.0\/24 is not a private/],
+  [{ ipam: { config: [{ subnet: '2001:db8::/64' }] } }, /2001:db8::\/64 is not a private/],
+  [{ networks: { default: { ipv4_address: '203.0.113.7' } } }, /route:203.0.113.0\/24/],
   [{ volumes: ['./sockets:/s:ro'] }, /sockets\/deep\/s, a socket/],
   [{ volumes: ['./sockets:/s:ro'], cap_add: ['SYS_ADMIN'] }, /SYS_ADMIN --allow-mount/],
   [{ secrets: ['socket'] }, /sockets\/deep\/s, a socket/],
@@ -53,6 +62,8 @@ test.each([
   { cap_drop: ['ALL'], cap_add: ['CHOWN', 'CAP_SETUID'] },
   { volumes: ['./conf:/conf:ro', './sockets:/copied'] },
   { env_file: '/dev/null' },
+  { ulimits: { memlock: -1, nofile: 65_536, rtprio: 0 } },
+  { ipam: { config: [{ subnet: '198.19.254.0/24' }] } },
 ])('%j needs no consent', async (service) => {
   expect((await testService(service)).exitCode).toBe(253)
 })

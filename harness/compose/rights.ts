@@ -8,6 +8,8 @@ import { quote } from 'shlex'
 import { messageOf } from '../errors.ts'
 import type { NodeSpec } from '../plugin/container.ts'
 import type { Path } from './document.ts'
+import { findTakenAddresses, readHostAddresses } from './host-addresses.ts'
+import { listSubnets } from './networks.ts'
 import type { ComposeFile } from './read.ts'
 
 /** Comes from the command line or the configuration, never from the compose file. */
@@ -34,7 +36,12 @@ export const requireConsent = (
   specs: ReadonlyMap<string, NodeSpec>,
   consent: Consent,
 ): void => {
-  const missing = [...listCapabilities(specs, consent), ...listMounts(file, specs, consent)]
+  const missing = [
+    ...listCapabilities(specs, consent),
+    ...listPriorities(specs, consent),
+    ...listRoutes(file, [...specs.keys()], consent),
+    ...listMounts(file, specs, consent),
+  ]
   const [first] = missing
   if (first === undefined) return
   const options = [...new Set(missing.map(({ option }) => option))].join(' ')
@@ -60,6 +67,38 @@ const listCapabilities = (
       })),
   )
 }
+
+/** These limits let a process starve those of the host, as the capability SYS_NICE does. */
+const listPriorities = (
+  specs: ReadonlyMap<string, NodeSpec>,
+  { allowCapabilities = [] }: Consent,
+): readonly Right[] => {
+  if (allowCapabilities.map(normalize).includes('SYS_NICE')) return []
+  return [...specs].flatMap(([service, { settings }]) =>
+    (settings?.limits ?? [])
+      .filter(({ name }) => ['RTPRIO', 'NICE'].includes(name.toUpperCase()))
+      .filter(({ soft, hard }) => soft !== 0 || hard !== 0)
+      .map(({ name }) => ({
+        path: ['services', service, 'ulimits'],
+        danger: `${name} lets a container run at a higher priority than programs of the host`,
+        option: '--allow-capability SYS_NICE',
+      })),
+  )
+}
+
+/** The consent names the subnet. NET_ADMIN does not imply it, because that reaches only the container's own network. */
+const listRoutes = (
+  file: ComposeFile,
+  services: readonly string[],
+  { allowCapabilities = [] }: Consent,
+): readonly Right[] =>
+  listSubnets(file, services).flatMap(({ network, subnet }) => {
+    const right = `route:${subnet}`
+    const reason = findTakenAddresses(subnet, readHostAddresses())
+    if (reason === undefined || allowCapabilities.includes(right)) return []
+    const danger = `subnet ${subnet} ${reason}, so the containers would get what the host sends to these addresses`
+    return [{ path: ['networks', network], danger, option: `--allow-capability ${quote(right)}` }]
+  })
 
 /** Only read-only mounts, configs and secrets are bound. The others are copies, which have no sockets. */
 const listMounts = (

@@ -115,6 +115,7 @@ class Composed {
         networkOf(
           file,
           members.map(({ name }) => ({ name, service: this.serviceOf(name) })),
+          this.participants,
         ),
       imageOf: ({ name }) => imageOf(file, this.serviceOf(name)),
       spec: (node, peers) => this.spec(node.name, [...peers, ...helpers]),

@@ -1,5 +1,5 @@
 /**
- * Creates a run's network: a bridge without a way out, on a random /24 of 198.18.0.0/15, which is reserved for
+ * Creates a run's network: a bridge with no route out, on a random /24 of 198.18.0.0/15, which is reserved for
  * benchmarks and so is in no real network. Runs choose independently: if the engine refuses an overlap, another subnet
  * is tried.
  */
