@@ -20,6 +20,8 @@ export interface Anomaly {
   readonly elements?: readonly (string | number)[]
   /** Where the proof is an order that contradicts itself: its edges, the cycle first. */
   readonly edges?: readonly Edge[]
+  /** If the summary cannot hold the whole proof: its steps, a line each. The lines of a case are indented. */
+  readonly reasoning?: readonly string[]
   /** The node that misbehaved, if the anomaly is about one. */
   readonly node?: string
   /** When it happened, in ns of the history, if no operation shows it: a crash, for example. */
@@ -103,6 +105,12 @@ export interface InitialValues {
   readonly initials?: Readonly<Record<string, unknown>>
 }
 
+/** What a user may choose about a checker of transactions, beside its level. */
+export interface IsolationChoice extends InitialValues {
+  /** Types of anomalies that are no violation. */
+  readonly tolerate?: readonly string[]
+}
+
 /** The options of a checker, and how to make the checker from them. */
 export interface Configurable {
   readonly options: OptionDeclarations
@@ -134,15 +142,16 @@ export interface CheckerPlugin {
     readonly levels: readonly string[]
     /** From what it may infer the order of the versions of a key (`--version-order`). */
     readonly sources: readonly string[]
+    /** The types of anomalies that it knows (`--tolerate`). */
+    readonly anomalies: readonly string[]
     /**
      * The checker at a level, by one of its names, with some of the sources; undefined when it is none.
-     * @param initials the state before the first transaction: of every key, and of single ones
      * @throws NotInModel for a state that no key can begin in
      */
     at(
       level: string,
       sources: readonly string[],
-      initials?: InitialValues,
+      choice?: IsolationChoice,
     ): Checker<Call> | undefined
   }
 }

@@ -5,7 +5,6 @@ import {
   isolationLevels,
   levelNamed,
   standing,
-  undecided,
   weakerThan,
 } from './isolation-lattice.ts'
 
@@ -49,7 +48,7 @@ const weakest: readonly (readonly [types: readonly string[], not: readonly strin
 
 describe('the weakest levels that anomalies rule out', () => {
   test.each(weakest)('%s: %s', (types, not) => {
-    expect(standing(types).not).toEqual(not)
+    expect(standing(types, () => true).not).toEqual(not)
   })
 })
 
@@ -57,7 +56,7 @@ test('every level is kept or broken, and what is stronger than a broken one is b
   const types = [...new Set(weakest.flatMap(([some]) => some))]
   fc.assert(
     fc.property(fc.subarray(types), (some) => {
-      const { not, alsoNot, strongest } = standing(some)
+      const { not, alsoNot, strongest } = standing(some, () => true)
       const broken = impossible(some)
       expect(new Set([...not, ...alsoNot])).toEqual(new Set(broken))
       for (const level of isolationLevels) {
@@ -74,23 +73,13 @@ test('the strongest level implies all others, and all imply the weakest', () => 
   for (const level of isolationLevels) expect(weakerThan(level)).toContain('read-uncommitted')
 })
 
-test.each([
-  ['monotonic-view', [], undefined],
-  ['monotonic-view', ['G2-item'], undefined],
-  ['monotonic-view', ['G-single-item'], 'G-monotonic'],
-  ['monotonic-view', ['G1a'], undefined],
-  ['prefix', ['lost-update'], 'long-fork'],
-  ['prefix', ['G2-item', 'G2-item-realtime'], undefined],
-  ['prefix', ['causality-violation'], undefined],
-  ['update-serializable', ['G2-item'], 'G-update'],
-  ['forward-consistent-view', ['G-nonadjacent-item'], 'G-SIb'],
-  ['snapshot-isolation', ['G2-item'], undefined],
-])(
-  'whether %s holds beside %s is open for want of a search for: %s',
-  (level, types, phenomenon) => {
-    expect(undecided(level, types)).toBe(phenomenon)
-  },
-)
+test('a level that is neither proven nor broken is undecided', () => {
+  const isProven = (level: string): boolean => weakerThan('causal').has(level)
+  expect(standing(['G2-item', 'G-single-item-realtime'], isProven)).toMatchObject({
+    strongest: ['causal'],
+    undecided: ['strong-session-snapshot-isolation', 'strong-read-committed'],
+  })
+})
 
 test('levels have the names of Adya, too', () => {
   expect(levelNamed('PL-2.99')).toBe('repeatable-read')

@@ -77,7 +77,7 @@ const synonyms: Readonly<Record<string, string>> = {
  */
 const forbidden: Readonly<Record<string, readonly string[]>> = {
   'read-uncommitted': ['G0', 'duplicate-elements', 'cyclic-versions'],
-  'read-committed': ['G1'],
+  'read-committed': ['G1', 'predicate-read-miss'],
   'monotonic-view': ['G-monotonic', 'observed-transaction-vanishes'],
   'monotonic-snapshot-read': ['G-MSR'],
   'cursor-stability': ['G-cursor', 'lost-update'],
@@ -87,7 +87,7 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
   'strong-session-read-atomic': ['fractured-read-process'],
   'causal-cerone': ['causality-violation'],
   causal: ['causality-violation-process'],
-  prefix: ['long-fork'],
+  prefix: ['long-fork', 'long-fork-predicate'],
   'update-atomic': ['lost-update'],
   'consistent-view': ['G-single', 'fractured-read', 'causality-violation'],
   'forward-consistent-view': ['G-SIb'],
@@ -100,7 +100,7 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
     'causality-violation',
     'long-fork',
   ],
-  serializable: ['G2', 'predicate-read-miss'],
+  serializable: ['G2'],
   'strong-session-read-uncommitted': ['G0-process'],
   'strong-session-read-committed': ['G1c-process'],
   'strong-session-snapshot-isolation': ['G-nonadjacent-process'],
@@ -174,8 +174,11 @@ const closure = (
 }
 
 /** A level with all that it implies. */
-export const weakerThan = (level: string): ReadonlySet<string> =>
-  closure([level], (one) => implied[one]!)
+export const weakerThan = (level: string): ReadonlySet<string> => weakerLevels.get(level)!
+
+const weakerLevels = new Map(
+  isolationLevels.map((level) => [level, closure([level], (one) => implied[one]!)]),
+)
 
 /** Whether a level is broken where there is an anomaly of a type. */
 export const forbids = (level: string, type: string): boolean => impossible([type]).has(level)
@@ -184,49 +187,56 @@ export const forbids = (level: string, type: string): boolean => impossible([typ
 export const impossible = (types: Iterable<string>): ReadonlySet<string> => {
   const all = closure([...types], (one) => (Object.hasOwn(general, one) ? general[one]! : []))
   const breaks = (level: string): boolean => forbidden[level]?.some((one) => all.has(one)) ?? false
-  return new Set(isolationLevels.filter((level) => [...weakerThan(level)].some(breaks)))
+  const broken = isolationLevels.filter(breaks)
+  return new Set(
+    isolationLevels.filter((level) => broken.some((one) => weakerThan(level).has(one))),
+  )
 }
 
-/**
- * Levels with a phenomenon of their own that no checker here searches for (Adya 1999; of `prefix` the long forks
- * whose anti-dependencies follow reads): they are broken by what breaks a weaker level, and hold where a stronger one does.
- */
-const unsearched: Readonly<Record<string, string>> = {
-  'monotonic-view': 'G-monotonic',
-  'monotonic-snapshot-read': 'G-MSR',
-  'forward-consistent-view': 'G-SIb',
-  'update-serializable': 'G-update',
-  prefix: 'long-fork',
-}
+/** Every type of anomaly that a level forbids. */
+export const anomalyTypes: readonly string[] = [
+  ...new Set([...Object.values(forbidden).flat(), ...Object.keys(general)]),
+]
 
-/** The phenomenon that a level would have to be searched for, where no other anomaly of these types decides it. */
-export const undecided = (level: string, types: Iterable<string>): string | undefined => {
-  const broken = impossible(types)
-  const holds = (one: string): boolean =>
-    !broken.has(one) && !Object.hasOwn(unsearched, one) && weakerThan(one).has(level)
-  if (!Object.hasOwn(unsearched, level) || broken.has(level)) return undefined
-  return isolationLevels.some(holds) ? undefined : unsearched[level]
-}
+/** Levels whose own phenomenon (Adya 1999) no checker searches for. They hold where a stronger level does. */
+export const unsearched: ReadonlyMap<string, string> = new Map([
+  ['monotonic-view', 'G-monotonic'],
+  ['monotonic-snapshot-read', 'G-MSR'],
+  ['forward-consistent-view', 'G-SIb'],
+  ['update-serializable', 'G-update'],
+])
 
-/** Where a history stands, given the types of its anomalies. */
+/** Where a history stands among the levels. */
 export interface Standing {
   /** The weakest levels that do not hold. */
   readonly not: readonly string[]
   /** The other levels that do not hold, all stronger. */
   readonly alsoNot: readonly string[]
-  /** The strongest levels that may hold: nothing that was found speaks against them. */
+  /** The strongest levels that hold. */
   readonly strongest: readonly string[]
+  /** The strongest levels that a search has neither proven nor refuted. */
+  readonly undecided: readonly string[]
 }
 
-export const standing = (types: Iterable<string>): Standing => {
+/**
+ * @param types the anomalies that were found
+ * @param isProven whether a level holds unless one of these breaks it
+ */
+export const standing = (
+  types: Iterable<string>,
+  isProven: (level: string) => boolean,
+): Standing => {
   const broken = impossible(types)
   const others = (level: string): string[] =>
     [...weakerThan(level)].filter((weaker) => weaker !== level)
   const isWeakest = (level: string): boolean => !others(level).some((one) => broken.has(one))
-  const kept = isolationLevels.filter((level) => !broken.has(level))
+  const strongestOf = (levels: readonly string[]): readonly string[] =>
+    levels.filter((level) => !levels.some((one) => others(one).includes(level)))
+  const possible = isolationLevels.filter((level) => !broken.has(level))
   return {
     not: isolationLevels.filter((level) => broken.has(level) && isWeakest(level)),
     alsoNot: isolationLevels.filter((level) => broken.has(level) && !isWeakest(level)),
-    strongest: kept.filter((level) => !kept.some((one) => others(one).includes(level))),
+    strongest: strongestOf(possible.filter(isProven)),
+    undecided: strongestOf(possible.filter((level) => !isProven(level) && !unsearched.has(level))),
   }
 }

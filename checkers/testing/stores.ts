@@ -157,7 +157,7 @@ const replicatedStore = (
 const newer = (a: Write, b: Write): boolean =>
   a.timestamp > b.timestamp || (a.timestamp === b.timestamp && a.process > b.process)
 
-const diceOf = (seed: number): Dice => {
+export const diceOf = (seed: number): Dice => {
   let state = (seed ^ 0x9e3779b9) >>> 0
   return (below) => {
     state = (state + 0x6d2b79f5) >>> 0

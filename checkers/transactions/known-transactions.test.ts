@@ -169,7 +169,7 @@ describe('dirty-read', () => {
   })
 
   test('what is written twice leaves it unknown', () => {
-    expect(dirtyReads(history(fail('wx1'), 'wx1', 'rx1'), unlimited)).toMatchObject({
+    expect(dirtyReads(history('wx1', 'wx1', 'rx1'), unlimited)).toMatchObject({
       reason: 'operation 0 and operation 2 both write 1 to x: expected every value of a key once',
     })
     expect(of(dirtyReads, history('wx1 wy1', 'wx1', 'wx2 wy2', 'rx1 ry2'))).toEqual([])

@@ -111,12 +111,10 @@ test('what was found before the limits end the search stays found', () => {
   const verdicts = Array.from({ length: 100 }, (_, polls) => after(polls))
   expect(verdicts[0]).toEqual({ valid: 'unknown', reason: 'out of time (1 s)' })
   expect(judge(history).verdict.stats).not.toHaveProperty('undecided')
-  const cut = verdicts.filter(({ stats }) => stats?.undecided !== undefined)
-  for (const { valid, stats } of cut) {
+  const cut = verdicts.filter(({ stats }) => stats !== undefined)
+  for (const { valid, stats } of cut)
     expect(valid).toBe(stats!.G1c === undefined ? 'unknown' : false)
-    expect(stats!.strongest).toBe('none')
-  }
-  expect(cut.map(({ valid }) => valid)).toContain(false)
+  expect(new Set(cut.map(({ valid }) => valid))).toEqual(new Set([false, 'unknown']))
 })
 
 describe('histories that tell less than they should', () => {

@@ -1,21 +1,19 @@
 /**
  * `list-append`: transactions that append unique elements to lists and read whole lists (Kingsbury and Alvaro, Elle,
  * VLDB 2020). A list that was read tells the order of all that was appended to it, so that what transactions
- * depend on each other follows from the history alone, and a level of isolation is broken exactly when a class of
- * anomalies or cycles is there that it forbids. Linear in the history.
+ * depend on each other follows from the history alone. Only the order of appends that nobody read is left to the
+ * search in `isolation/decide/`.
  */
-import type { Checker, CheckerPlugin } from '../core/checker.ts'
+import type { Checker, CheckerPlugin, IsolationChoice } from '../core/checker.ts'
 import { dependenciesOf } from './isolation/append/dependencies.ts'
 import { reasonOf } from './isolation/append/explain.ts'
 import { findInternal } from './isolation/append/internal-anomalies.ts'
 import { provesAppend } from './isolation/append/proof.ts'
 import { findWrongReads } from './isolation/append/reads.ts'
 import { findDirtyUpdates, findLostUpdates } from './isolation/append/updates.ts'
-import { versionsOf, withReaders } from './isolation/append/versions.ts'
+import { versionsOf } from './isolation/append/versions.ts'
 import { isolation, isolationAt, type Search } from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
-import { describeDuplicateWrites } from './isolation/describe.ts'
-import type { Initials } from './isolation/initial.ts'
 
 const search: Search = (transactions, tally, meter) => {
   const versions = versionsOf(transactions, meter)
@@ -27,19 +25,15 @@ const search: Search = (transactions, tally, meter) => {
     reason: reasonOf.bind(undefined, versions),
     proves: provesAppend.bind(undefined, transactions),
   }
-  const tangles = findCycles(transactions, dependenciesOf(versions, meter), theory, tally, meter)
-  return {
-    doubt: describeDuplicateWrites(transactions, versions.writers, 'append'),
-    suspects: tangles.map((tangle) => withReaders(versions, tangle)),
-  }
+  findCycles(transactions, dependenciesOf(versions, meter), theory, tally, meter)
 }
 
-/** The checker at a level of isolation (`shared/isolation-lattice.ts`). @param initials what the lists begin with */
-export const listAppend = (level: string, initials: Initials = {}): Checker =>
-  isolation('list-append', search, level, initials)
+/** The checker at a level of isolation (`shared/isolation-lattice.ts`). */
+export const listAppend = (level: string, choice: IsolationChoice = {}): Checker =>
+  isolation('list-append', search, level, choice)
 
 export default {
   summary: 'isolation levels for transactions that append to lists (as Elle)',
   check: listAppend('strict-serializable'),
-  isolation: isolationAt('list-append', [], (level, _, initials) => listAppend(level, initials)),
+  isolation: isolationAt('list-append', [], (level, _, choice) => listAppend(level, choice)),
 } satisfies CheckerPlugin

@@ -220,10 +220,8 @@ test('registers may begin with something, each in its own way', () => {
   expect(again).toMatchObject({ valid: 'unknown' })
 })
 
-test('a value that is written twice leaves open what cannot be excluded, and accuses nobody', () => {
-  const reason = 'operation 0 and operation 1 both write 1 to x: expected every value of a key once'
-  const { verdict } = judge(concurrent(fail('wx1'), 'wx1', 'rx1'))
-  expect(verdict).toMatchObject({ valid: 'unknown', reason })
+test('a read of a value that was written twice may have seen either write', () => {
+  expect(judge(concurrent(fail('wx1'), 'wx1', 'rx1')).verdict.valid).toBe(true)
   expect(judge(concurrent('wx1wx2', 'wx1', 'rx1')).types).toEqual([])
   expect(judge(concurrent('rx1wx1', 'wx1')).types).toEqual([])
   expect(judge(concurrent('wx1', 'wx1', 'ry3')).types).toEqual(['garbage-read'])

@@ -1,21 +1,18 @@
 /**
- * `rw-register`: transactions that read registers and write unique values to them (Kingsbury and Alvaro, Elle, VLDB
- * 2020). Who read what whom wrote is certain; which of two values came first is known as far as the sources go that
- * may be chosen for it, and what they do not tell is no dependency: no violation that is found is a false one for a
- * database that keeps what the source says. Linear in the history, O(n log n) with real time.
+ * `rw-register`: transactions that read and write registers (Kingsbury and Alvaro, Elle, VLDB 2020). This file finds the
+ * cycles of dependencies that are certain: those of reads, and those of the chosen sources for the order of versions.
+ * Where that order is open, `isolation/decide/` searches for one.
  */
-import type { Checker, CheckerPlugin } from '../core/checker.ts'
+import type { Checker, CheckerPlugin, IsolationChoice } from '../core/checker.ts'
 import type { Tally } from './isolation/anomaly-tally.ts'
 import { isolation, isolationAt, type Search } from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
-import { describeDuplicateWrites, formatKey, formatValue, indexesOf } from './isolation/describe.ts'
-import type { Initials } from './isolation/initial.ts'
+import { formatKey, formatValue, indexesOf } from './isolation/describe.ts'
 import { dependenciesOf } from './isolation/register/dependencies.ts'
 import { reasonOf } from './isolation/register/explain.ts'
 import { type Contradiction, orderOf, type Source, sources } from './isolation/register/order.ts'
 import { provesWrite } from './isolation/register/proof.ts'
 import { findWrongReads } from './isolation/register/reads.ts'
-import { suspectsOf } from './isolation/register/suspects.ts'
 import { codeOfVersion, type Versions, versionsOf } from './isolation/register/versions.ts'
 
 const search =
@@ -30,10 +27,7 @@ const search =
       reason: reasonOf.bind(undefined, order),
       proves: provesWrite.bind(undefined, transactions, chosen),
     }
-    const dependencies = dependenciesOf(order, meter)
-    const suspects = suspectsOf(versions, dependencies, meter)
-    if (suspects.length > 0) findCycles(transactions, dependencies, theory, tally, meter)
-    return { doubt: describeDuplicateWrites(transactions, versions.writers, 'write'), suspects }
+    findCycles(transactions, dependenciesOf(order, meter), theory, tally, meter)
   }
 
 const addContradiction = (
@@ -59,13 +53,13 @@ const addContradiction = (
 
 /**
  * The checker at a level of isolation, with sources for the order of the values of a register.
- * @param initials what the registers begin with
+ * @param choice what the registers begin with, and which anomalies are tolerated
  */
 export const rwRegister = (
   level: string,
   chosen: readonly Source[] = [],
-  initials: Initials = {},
-): Checker => isolation('rw-register', search(chosen), level, initials)
+  choice: IsolationChoice = {},
+): Checker => isolation('rw-register', search(chosen), level, choice)
 
 export default {
   summary: 'isolation levels for transactions that read and write registers (as Elle)',

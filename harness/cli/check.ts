@@ -57,6 +57,10 @@ const options = {
     summary:
       'what rw-register may use to infer the order of writes: wfr-keys, sequential-keys, linearizable-keys',
   },
+  tolerate: {
+    ...several,
+    summary: 'anomalies of transactions that are no violation, such as G2-item or internal',
+  },
   option: {
     ...several,
     summary: 'name=value: option of the checker (see "schism list")',
@@ -154,11 +158,13 @@ const parseChoice = (args: CheckArguments): CheckerChoice | undefined => {
   const { model, 'failed-cas': failedCas } = args
   const consistency = splitLists(args.consistency)
   const versionOrder = splitLists(args['version-order'])
+  const tolerate = splitLists(args.tolerate)
   const options = parsePairs(args.option)
   const choice: CheckerChoice = {
     ...defined({ model, failedCas }),
     ...(consistency.length === 0 ? {} : { consistency }),
     ...(versionOrder.length === 0 ? {} : { versionOrder }),
+    ...(tolerate.length === 0 ? {} : { tolerate }),
     ...(Object.keys(options).length === 0 ? {} : { options }),
     ...parseInitialStates(args.initial),
   }

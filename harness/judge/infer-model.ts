@@ -41,6 +41,12 @@ const signatures: readonly Signature[] = [
     fs: ['txn'],
     fits: (history) => hasOnlyMicroOperations(history, ['r', 'w', 'read', 'write']),
   },
+  {
+    name: 'rw-register',
+    fs: ['txn', 'init'],
+    fits: (history) =>
+      hasOnlyMicroOperations(history, ['r', 'w', 'rp', 'insert', 'delete'], 'init'),
+  },
   { name: 'cas-register', fs: ['read', 'write', 'cas'], fits: isRegister },
   {
     name: 'file-contents',

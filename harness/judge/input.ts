@@ -41,6 +41,8 @@ export interface CheckerChoice {
   readonly failedCas?: 'observe' | 'drop'
   /** Sources from which a transaction checker may infer the version order of a key. */
   readonly versionOrder?: readonly string[]
+  /** Anomalies of transactions that are no violation. */
+  readonly tolerate?: readonly string[]
   /** Checker options by name. */
   readonly options?: Readonly<Record<string, string>>
   /** The initial state, in an object because null is a valid state. */

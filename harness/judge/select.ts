@@ -121,8 +121,10 @@ const selectIsolationCheckers = async (
   choice: CheckerChoice,
 ): Promise<Readonly<Record<string, Checker>> | undefined> => {
   const isolation = (await loadPlugIn('checkers', name))?.isolation
-  const { consistency, versionOrder = [] } = choice
+  const { consistency, versionOrder = [], tolerate } = choice
   if (isolation === undefined) {
+    if (tolerate !== undefined)
+      throw new OptionError(`--tolerate: only for list-append and rw-register, not for ${name}`)
     if (versionOrder.length === 0) return undefined
     throw new OptionError(`--version-order: ${name} does not infer a version order`)
   }
@@ -133,11 +135,16 @@ const selectIsolationCheckers = async (
         ? `--version-order: not needed, because the reads of ${name} contain the version order`
         : `unknown version order ${JSON.stringify(wrong)}${suggestion(wrong, isolation.sources)}`,
     )
+  const unknown = tolerate?.find((type) => !isolation.anomalies.includes(type))
+  if (unknown !== undefined)
+    throw new OptionError(
+      `--tolerate: unknown anomaly ${JSON.stringify(unknown)}${suggestion(unknown, isolation.anomalies)}`,
+    )
   if (choice.failedCas !== undefined) return undefined
   const levels = (consistency ?? [ALL]).map((level) => {
     const at = level === ALL ? STRONGEST : level
     const checker = applyOption('initial', () =>
-      isolation.at(at, versionOrder, initialStates(choice)),
+      isolation.at(at, versionOrder, { ...initialStates(choice), ...(tolerate && { tolerate }) }),
     )
     if (checker === undefined)
       throw new OptionError(
@@ -151,13 +158,13 @@ const selectIsolationCheckers = async (
 /** Whether the choice needs the transaction checker instead of the model for the same registers. */
 const needsIsolationChecker = async (
   name: string,
-  { model, consistency = [], versionOrder }: CheckerChoice,
+  { model, consistency = [], versionOrder, tolerate }: CheckerChoice,
 ): Promise<boolean> => {
   if (model !== 'multi-register') return false
   const isolation = (await loadPlugIn('checkers', name))?.isolation
   const isLevel = (level: string): boolean =>
     level === ALL || isolation?.at(level, []) !== undefined
-  return versionOrder !== undefined || consistency.some(isLevel)
+  return (versionOrder ?? tolerate) !== undefined || consistency.some(isLevel)
 }
 
 /** The model for finding a linearization. @throws UsageError if there is none */

@@ -130,12 +130,17 @@ function* writtenIn(history: History): Generator<unknown, void, undefined> {
   for (const pair of valuesOf(history, ['cas'], INVOKE)) if (Array.isArray(pair)) yield* pair
 }
 
-/** Whether all client operations are lists of these micro-operations. */
-export const hasOnlyMicroOperations = (history: History, names: readonly string[]): boolean => {
-  const { process, value } = history.columns
+/** Whether all client operations are lists of these micro-operations. @param except the name of operations that need not be */
+export const hasOnlyMicroOperations = (
+  history: History,
+  names: readonly string[],
+  except?: string,
+): boolean => {
+  const { process, value, f } = history.columns
   if (!value.transactions.fs.every((name) => names.includes(name))) return false
   for (let position = 0; position < history.length; position++) {
     if (process[position] === NEMESIS || value.kind[position] === TRANSACTION) continue
+    if (history.fs[f[position]!] === except) continue
     const steps: unknown = value.at(position)
     if (!Array.isArray(steps)) return false
     for (const step of steps)

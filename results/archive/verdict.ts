@@ -21,6 +21,11 @@ const anomaly = z.object({
   summary: z.string().describe('one sentence that describes the anomaly'),
   ops: z.array(index).describe('indexes of the invocations that prove it'),
   elements: z.array(key).exactOptional().describe('affected elements, at most 1000'),
+  reasoning: z
+    .array(z.string())
+    .readonly()
+    .exactOptional()
+    .describe('the steps of a proof that the summary cannot hold; those of a case are indented'),
   edges: z
     .array(edge)
     .exactOptional()

@@ -22,7 +22,7 @@ import { operationCells, operationHeads, operationView, type Proof, proof } from
 import { proofContext } from './proof-context.ts'
 import { countLeaderChanges, type FaultView } from './run-events.ts'
 import { joinBlocks, textTable, wrap } from './terminal.ts'
-import { count, counted, duration, line, seconds } from './text.ts'
+import { count, counted, duration, indentOf, line, seconds } from './text.ts'
 
 export interface ConsoleReport {
   /** Absent for a history from another tool. */
@@ -40,6 +40,7 @@ const WIDTH = 100
 const LABEL_WIDTH = 11
 const PROOF_ROWS = 8
 const VALUE_WIDTH = 34
+const REASONING_MAX = 40
 const FAULTS_MAX = 4
 const NOTES_MAX = 10
 const ERRORS_MAX = 4
@@ -142,6 +143,18 @@ const proofLines = (found: Proof): readonly string[] => {
   return [
     ...wrap(`${some} operations that prove it (${by})`, WIDTH),
     ...textTable(operationHeads, rows, { width: WIDTH }),
+    ...reasoningLines(anomaly.reasoning ?? []),
+  ]
+}
+
+const reasoningLines = (reasoning: readonly string[]): readonly string[] => {
+  const more = reasoning.length - REASONING_MAX
+  return [
+    ...(reasoning.length === 0 ? [] : ['', 'the proof, step by step']),
+    ...reasoning
+      .slice(0, REASONING_MAX)
+      .flatMap((step) => indented(line(step.trimStart(), 1000), 2 + indentOf(step))),
+    ...(more > 0 ? [`  and ${counted(more, 'more line')} in the report and in --json`] : []),
   ]
 }
 

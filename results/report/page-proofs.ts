@@ -12,7 +12,7 @@ import { type Proof, proof } from './proof.ts'
 import { proofContext } from './proof-context.ts'
 import type { RunEvents } from './run-events.ts'
 import { sessionViews } from './session-view.ts'
-import { count, line } from './text.ts'
+import { count, indentOf, line } from './text.ts'
 
 export type PageProof = ReturnType<typeof pageProof>
 export type PageProofs = ReturnType<typeof pageProofs>
@@ -60,7 +60,7 @@ const pageProof = (
   const { operations, digits, total } = found
   const cycle = graph(found)
   const drawn = drawing(found, contradiction(found, stuck))
-  const { edges = [], elements = [] } = anomaly
+  const { edges = [], elements = [], reasoning = [] } = anomaly
   const { heading, faults, quiet, leaderChanges } = proofContext(found, events.isRecorded)
   return {
     title: line(anomaly.type, 60),
@@ -86,6 +86,9 @@ const pageProof = (
             .slice(0, LINES_MAX)
             .map(({ why, relation }) => `${line(why, 1000)} (${line(relation, 24)})`)
         : [],
+    reasoning: reasoning
+      .slice(0, ELEMENTS_MAX)
+      .map((step) => ({ text: line(step.trimStart(), 1000), indent: indentOf(step) })),
     sessions: sessionViews(history, found),
     elements: elements.slice(0, ELEMENTS_MAX).map((element) => line(String(element), 60)),
     /** Faults between the first and the last operation, or that there was none; and changes of leader. */

@@ -16,6 +16,9 @@ export const shown = (value: unknown, max = 60): string => {
 /** Foreign text (an error, a summary, a name) as one printable line of at most `max` characters. */
 export const line = (text: string, max = 500): string => clip(printable(cut(text, max)), max)
 
+/** How many spaces a line of a proof begins with. */
+export const indentOf = (text: string): number => /^ {0,40}/.exec(text)![0].length
+
 /** 4021 → `4,021`. */
 export const count = (n: number): string => n.toLocaleString('en-US')
 

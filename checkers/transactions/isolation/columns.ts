@@ -72,13 +72,15 @@ export interface Transactions {
 
 /**
  * The transactions of a history. O(micro-operations)
+ * @param deletes whether a transaction may write null or the initial value to a register
  * @throws NotInModel for an operation that is no transaction of the data type
  */
 export const transactionsOf = (
   history: History,
   type: DataType,
   initials: Initials = {},
-): Transactions => new Reading(history, type, initials).read()
+  { deletes = false } = {},
+): Transactions => new Reading(history, type, initials, deletes && type === 'rw-register').read()
 
 /** The name of a key as people write it. */
 export const keyOf = ({ names }: Transactions, key: number): Key => names.keys[key]!
@@ -128,6 +130,7 @@ class Reading {
     private readonly history: History,
     type: DataType,
     private readonly initials: Initials,
+    private readonly deletes: boolean,
   ) {
     const { f, used, fs } = history.columns.value.transactions
     this.names = history.columns.value.transactions
@@ -226,14 +229,14 @@ class Reading {
   /** @param done whether the read tells what was there */
   private check(at: number, position: number, done: boolean): void {
     const kind = this.kind[at]!
-    const { length, value } = this
+    const { length, value, deletes } = this
     const lists = this.written === APPEND
     const fine =
       kind === READ
         ? !done ||
           (lists ? length[at] !== SCALAR || value[at] === NULL_CODE : length[at] === SCALAR)
-        : kind === this.written && length[at] === SCALAR && value[at] !== NULL_CODE
-    if (fine && (kind === READ || !this.began(at))) return
+        : kind === this.written && length[at] === SCALAR && (deletes || value[at] !== NULL_CODE)
+    if (fine && (kind === READ || deletes || !this.began(at))) return
     if (fine)
       throw this.error(
         position,

@@ -10,13 +10,10 @@ import { PROCESS, REALTIME, relationName } from '../../shared/relations.ts'
 import type { Tally } from './anomaly-tally.ts'
 import { type Cycle, classesOf } from './classes.ts'
 import { indexOf, type Transactions } from './columns.ts'
-import { indexesOf } from './describe.ts'
+import { indexesOf, shortened } from './describe.ts'
 import { addProcessOrder, addRealtimeOrder } from './orders.ts'
 import type { Step } from './paths.ts'
 import { proved } from './verify-cycle.ts'
-
-/** Steps of a long cycle that are told in words. */
-const [FIRST, LAST] = [8, 3]
 
 /** Why one transaction comes before another one. */
 export interface Reason {
@@ -35,7 +32,7 @@ export interface Theory {
 
 /**
  * Tells all classes of cycles. O(transactions + edges) but for what the cycles cost.
- * @returns the transactions of each strongly connected component @throws OutOfLimits
+ * @throws OutOfLimits
  */
 export const findCycles = (
   transactions: Transactions,
@@ -43,13 +40,13 @@ export const findCycles = (
   theory: Theory,
   tally: Tally,
   meter: Meter,
-): readonly (readonly number[])[] => {
+): void => {
   addRealtimeOrder(transactions, edges)
   meter.hold(edges.bytes + transactions.history.length * 4)
   const graph = digraph(edges)
   meter.hold(bytesOfDigraph(graph) + graph.size * 32)
   // Real time implies the order of processes, which only tells the classes of cycles apart.
-  if (isAcyclic(graph)) return []
+  if (isAcyclic(graph)) return
   addProcessOrder(transactions, edges)
   const all = cyclicComponents(digraph(edges)).toSorted((a, b) => a.nodes.length - b.nodes.length)
   for (const { nodes, graph: component } of all) {
@@ -62,7 +59,6 @@ export const findCycles = (
       tally.add(type, () => describeCycle(transactions, cycle, theory))
     }
   }
-  return all.map(({ nodes }) => [...nodes].filter((one) => one < transactions.size))
 }
 
 const describeCycle = (
@@ -98,13 +94,6 @@ const describeCycle = (
       why: whys[place]!,
     })),
   }
-}
-
-/** The first and the last of very many steps, or of what they speak of; the edges hold all. @param more at the beginning */
-const shortened = (all: readonly string[], more: number): readonly string[] => {
-  const [first, last] = [all.slice(0, FIRST + more), all.slice(-LAST)]
-  const between = all.length - first.length - last.length
-  return between <= FIRST ? all : [...first, `… ${between} more …`, ...last]
 }
 
 const inOrder = (

@@ -51,10 +51,23 @@ export const describeDuplicateWrites = (
   const [second] = writers.duplicates
   if (second === undefined) return undefined
   const { key, value, owner } = transactions
-  const first = owner[writers.of(key[second]!, value[second]!)]!
+  const firstWrite = writers.of(key[second]!, value[second]!)
+  const first = owner[firstWrite]!
   const [one, other] = [operation(transactions, first), operation(transactions, owner[second]!)]
   const written = `${formatValue(transactions, value[second]!)} to ${formatKey(transactions, key[second]!)}`
+  if (firstWrite === second)
+    return `${one} ${verb}s ${written}, which began with that: expected every value of a key once`
   return first === owner[second]
     ? `${one} ${verb}s ${written} twice: expected every value of a key once`
     : `${one} and ${other} both ${verb} ${written}: expected every value of a key once`
+}
+
+/** Steps of a long cycle that are told in words. */
+const [FIRST, LAST] = [8, 3]
+
+/** The first and the last of very many steps, or of what they speak of; the edges hold all. @param more at the beginning */
+export const shortened = (all: readonly string[], more: number): readonly string[] => {
+  const [first, last] = [all.slice(0, FIRST + more), all.slice(-LAST)]
+  const between = all.length - first.length - last.length
+  return between <= FIRST ? all : [...first, `… ${between} more …`, ...last]
 }

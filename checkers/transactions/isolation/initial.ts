@@ -47,7 +47,7 @@ export const beginningOf = (
 }
 
 /** The choice, where the keys of such transactions can begin so: registers with any value, lists with a list. @throws NotInModel */
-export const checked = (type: DataType, chosen: Initials): Initials => {
+export const checked = <T extends Initials>(type: DataType, chosen: T): T => {
   const all = [chosen.initial ?? null, ...Object.values(chosen.initials ?? {})]
   const wrong = all.find((value) => value !== null && !Array.isArray(value))
   if (type === 'rw-register' || wrong === undefined) return chosen

@@ -10,7 +10,9 @@ export const restricted = (
   type: DataType,
 ): Transactions => {
   const positions = some.map((one) => invoked[one]!)
-  return transactionsOf(restrictHistory(history, positions).history, type, initials)
+  return transactionsOf(restrictHistory(history, positions).history, type, initials, {
+    deletes: true,
+  })
 }
 
 /** Transactions of which none can be left out. @param isWrong whether some transactions still show it */

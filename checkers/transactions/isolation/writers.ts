@@ -3,8 +3,8 @@
  * so values written together are kept together in memory. If that leads to many collisions, blocks of neighbouring
  * values are hashed.
  */
-import { NONE } from '../../core/history/typed-arrays.ts'
-import { READ, type Transactions } from './columns.ts'
+import { FAIL, NONE } from '../../core/history/history.ts'
+import { READ, type Transactions, WRITE } from './columns.ts'
 
 /** How many values next to each other stay together where places are drawn: a line of the cache and more. */
 const NEIGHBOURS = 6
@@ -12,7 +12,7 @@ const NEIGHBOURS = 6
 const NEAR = 32
 
 export class Writers {
-  /** Micro-operations that wrote what an earlier one had written to the same key, ascending. */
+  /** Writes of the initial value, or of what an earlier one wrote to the same key, in ascending order. Failed ones do not count. */
   readonly duplicates: readonly number[]
   private readonly slots: Int32Array
   private readonly mask: number
@@ -57,7 +57,7 @@ export class Writers {
     return ambiguous
   }
 
-  /** The first micro-operation that wrote a value to a key, whatever became of its transaction; or NONE. O(1) */
+  /** The first write of a value to a key, or NONE. It is a failed one only if all of them failed. O(1) */
   of(key: number, value: number): number {
     const slot = this.find(key, value)
     return slot === NONE ? NONE : this.slots[slot]!
@@ -66,15 +66,22 @@ export class Writers {
   /** The duplicates; undefined where it crowds. */
   private fill(): number[] | undefined {
     const { slots } = this
-    const { kind, owner, key, value } = this.transactions
+    const { kind, owner, key, value, outcome, beginning } = this.transactions
     slots.fill(NONE)
     const duplicates: number[] = []
     for (let at = 0; at < owner.length; at++) {
       if (kind[at] === READ || owner[at] === NONE) continue
       const slot = this.find(key[at]!, value[at]!)
       if (slot === NONE) return undefined
-      if (slots[slot] === NONE) slots[slot] = at
-      else duplicates.push(at)
+      const known = slots[slot]!
+      if (outcome[owner[at]!] === FAIL) {
+        if (known === NONE) slots[slot] = at
+        continue
+      }
+      const isFirst = known === NONE || outcome[owner[known]!] === FAIL
+      if (isFirst) slots[slot] = at
+      if (!isFirst || (kind[at] === WRITE && value[at] === beginning.initial[key[at]!]))
+        duplicates.push(at)
     }
     return duplicates
   }

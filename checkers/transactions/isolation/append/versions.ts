@@ -142,17 +142,3 @@ export const itemBehind = (
   read: number,
   length: number,
 ): number => (length > 0 && length > common[value[read]!]! ? NONE : begin[key[read]!]! + length)
-
-/** Some transactions, and those that read the longest list of each key that they appended to, which shows the order. */
-export const withReaders = (
-  { transactions, longest }: Versions,
-  some: readonly number[],
-): readonly number[] => {
-  const all = new Set(some)
-  for (const one of some)
-    for (let at = transactions.first[one]!; at < transactions.end[one]!; at++) {
-      const read = transactions.kind[at] === APPEND ? longest[transactions.key[at]!]! : NONE
-      if (read !== NONE) all.add(transactions.owner[read]!)
-    }
-  return [...all].sort((a, b) => a - b)
-}

@@ -1,156 +1,165 @@
-/** Explains why a problem has no order, if one conclusion after another leads to a cycle of moments. */
-import { PASS, PROCESS, REALTIME, RW, WR, WW } from '../../../shared/relations.ts'
-import { formatKey, formatRead, formatValue } from '../describe.ts'
-import type { Dependencies } from '../weak/dependencies.ts'
-import { PartialOrder } from './partial-order.ts'
-import type { Choice, Pair, Problem } from './problem.ts'
+/**
+ * Proves for a few transactions that they have no order, in steps that a person can follow. It draws one conclusion after
+ * another until a cycle appears, and distinguishes cases only where no conclusion is left. It does not use the search,
+ * so it also confirms what the search has found. Exponential in the number of case distinctions.
+ */
+import type { Budget } from './budget.ts'
+import type { Alternative, Choice, Constraints, Fact } from './constraints.ts'
 
-/** One moment comes before another one. */
-export interface Claim extends Pair {
-  /** In words; transactions are called T1, T2, … in their order. */
-  readonly why: string
-  /** What it was concluded from. */
-  readonly since: readonly Claim[]
+export interface Claim extends Fact {
+  /** The claims from which it follows. */
+  readonly since: () => readonly Claim[]
 }
 
-/** The claims of a cycle; undefined where only trying both ways of some choice shows that there is no order. */
-export const refutation = (
-  problem: Problem,
-  dependencies: Dependencies,
-): readonly Claim[] | undefined => new Refutation(problem, dependencies).find()
+export type Proof =
+  | { readonly cycle: readonly Claim[] }
+  | { readonly question: string; readonly cases: readonly Case[] }
 
-class Refutation {
-  private readonly order: PartialOrder
-  private readonly claims: Claim[] = []
+export interface Case {
+  readonly assumption: Claim
+  readonly proof: Proof
+}
 
-  constructor(
-    private readonly problem: Problem,
-    private readonly dependencies: Dependencies,
-  ) {
-    this.order = new PartialOrder(problem.moments)
+/** Undefined if there is an order. */
+export const refute = (constraints: Constraints, budget: Budget): Proof | undefined => {
+  const state = new State(new Array<bigint>(constraints.moments).fill(0n), [], [], budget)
+  for (const fact of constraints.facts) {
+    const cycle = state.add({ ...fact, since: () => [] })
+    if (cycle !== undefined) return { cycle }
   }
+  state.open(constraints.choices)
+  return state.prove()
+}
 
-  find(): readonly Claim[] | undefined {
-    for (const pair of this.problem.pairs) {
-      const cycle = this.add({ ...pair, why: this.known(pair), since: [] })
-      if (cycle !== undefined) return cycle
-    }
-    for (let before = -1; before !== this.claims.length; ) {
-      before = this.claims.length
-      for (const choice of this.problem.choices) {
-        const cycle = this.conclude(choice)
-        if (cycle !== undefined) return cycle
-      }
-    }
-    return undefined
+const uses = (proof: Proof, assumption: Claim): boolean => {
+  if ('cases' in proof) return proof.cases.some((one) => uses(one.proof, assumption))
+  const claims = new Set(proof.cycle)
+  for (const claim of claims) for (const earlier of claim.since()) claims.add(earlier)
+  return claims.has(assumption)
+}
+
+/** A choice that applies, with the assumption that it needs. */
+interface OpenChoice {
+  readonly choice: Choice
+  readonly premises: readonly Claim[]
+}
+
+class State {
+  constructor(
+    /** By moment: a bit for each one that comes after it. */
+    private readonly later: bigint[],
+    private readonly claims: Claim[],
+    private choices: readonly OpenChoice[],
+    private readonly budget: Budget,
+  ) {}
+
+  open(choices: readonly Choice[], premises: readonly Claim[] = []): void {
+    this.choices = [...this.choices, ...choices.map((choice) => ({ choice, premises }))]
   }
 
   /** @returns the cycle that the claim closes */
-  private add(claim: Claim): readonly Claim[] | undefined {
+  add(claim: Claim): readonly Claim[] | undefined {
     const { from, to } = claim
-    if (this.order.precedes(from, to)) return undefined
-    if (!this.order.add(from, to)) return [claim, ...this.path(to, from)]
+    const { later } = this
+    if (this.precedes(to, from)) return [claim, ...this.findPath(to, from, this.claims.length)]
     this.claims.push(claim)
+    if (from === to || this.precedes(from, to)) return undefined
+    this.budget.spend(later.length * 5)
+    const added = later[to]! | (1n << BigInt(to))
+    for (const moment of later.keys())
+      if (moment === from || this.precedes(moment, from)) later[moment]! |= added
     return undefined
   }
 
-  private conclude(choice: Choice): readonly Claim[] | undefined {
-    const { first, second, read } = choice
-    if (this.order.decides(choice)) return undefined
-    const forced = this.order.forced(choice, this.problem)
-    if (forced === undefined) return undefined
-    if (forced === 'first') {
-      const since = this.path(second[1], second[0])
-      if (first !== undefined) return this.add(this.claim(first, WW, choice, since))
-      return [this.claim(second, RW, choice, []), ...since]
+  prove(): Proof | undefined {
+    const cycle = this.conclude()
+    if (cycle !== undefined) return { cycle }
+    const open = this.pickChoice()
+    if (open === undefined) return undefined
+    const cases: Case[] = []
+    for (const alternative of open.choice.alternatives) {
+      const { state, assumption, cycle: closed } = this.assume(open, alternative)
+      const proof = closed === undefined ? state.prove() : { cycle: closed }
+      if (proof === undefined || !uses(proof, assumption)) return proof
+      cases.push({ assumption, proof })
     }
-    const since = first === undefined ? [] : this.path(first[1], first[0])
-    return this.add(this.claim(second, read === undefined ? WW : RW, choice, since))
+    return { question: open.choice.question, cases }
   }
 
-  private claim(
-    [from, to]: readonly [number, number],
-    relation: number,
-    { read, second }: Choice,
-    since: readonly Claim[],
-  ): Claim {
-    const why =
-      read === undefined
-        ? this.bothWrote(from, to)
-        : relation === WW
-          ? `${this.did(read)} although it had seen ${this.wrote(second[1], read)}`
-          : `${this.did(read)} and had not seen ${this.wrote(second[1], read)}`
-    return { from, to, relation, why, since: since.filter((one) => one.relation !== PASS) }
+  private assume(open: OpenChoice, alternative: Alternative) {
+    const choices = this.choices.filter((other) => other !== open)
+    const state = new State([...this.later], [...this.claims], choices, this.budget)
+    const assumption = { ...alternative, why: alternative.assumed, since: () => open.premises }
+    state.open(alternative.choices ?? [], [assumption])
+    return { state, assumption, cycle: state.add(assumption) }
   }
 
-  /** The shortest way from one moment to a later one. */
-  private path(from: number, to: number): readonly Claim[] {
-    const by = new Map<number, Claim>()
-    const reached = [from]
-    for (const moment of reached)
-      for (const claim of this.claims) {
-        if (claim.from !== moment || by.has(claim.to) || claim.to === from) continue
-        by.set(claim.to, claim)
-        reached.push(claim.to)
+  /** The choice with the fewest alternatives that do not end in a contradiction at once. */
+  private pickChoice(): OpenChoice | undefined {
+    let best: OpenChoice | undefined
+    let fewest = Number.POSITIVE_INFINITY
+    for (const open of this.choices) {
+      const { alternatives } = open.choice
+      if (alternatives.some(({ isNoEdge }) => isNoEdge)) continue
+      const left = alternatives.filter((alternative) => {
+        const { state, cycle } = this.assume(open, alternative)
+        return (cycle ?? state.conclude()) === undefined
+      }).length
+      if (left < fewest) [best, fewest] = [open, left]
+      if (fewest === 0) break
+    }
+    return best
+  }
+
+  /** Takes the last alternative of every choice that has only one left. @returns a cycle, if one appears */
+  private conclude(): readonly Claim[] | undefined {
+    for (let before = -1; before !== this.claims.length; ) {
+      before = this.claims.length
+      this.budget.spend(this.choices.length * 20)
+      const left: OpenChoice[] = []
+      for (const open of this.choices) {
+        const claim = this.findConclusion(open)
+        if (claim === 'none yet') left.push(open)
+        else if (claim !== 'satisfied') {
+          const cycle = this.add(claim)
+          if (cycle !== undefined) return cycle
+        }
       }
+      this.choices = left
+    }
+    return undefined
+  }
+
+  private findConclusion({ choice, premises }: OpenChoice): Claim | 'satisfied' | 'none yet' {
+    const { alternatives } = choice
+    if (choice.isSource) return 'none yet'
+    if (alternatives.some(({ from, to }) => this.precedes(from, to))) return 'satisfied'
+    const possible = alternatives.filter(({ from, to }) => !this.precedes(to, from))
+    if (possible.length > 1 || possible[0]?.isNoEdge) return 'none yet'
+    const taken = possible[0] ?? alternatives[0]!
+    const below = this.claims.length
+    const excluded = alternatives.filter((other) => other !== taken)
+    let since: readonly Claim[] | undefined
+    const findReasons = () => excluded.flatMap(({ from, to }) => this.findPath(to, from, below))
+    return { ...taken, since: () => (since ??= [...premises, ...findReasons()]) }
+  }
+
+  private precedes(one: number, other: number): boolean {
+    return ((this.later[one]! >> BigInt(other)) & 1n) === 1n
+  }
+
+  /** A shortest path among the first claims. It spends no steps, because a finished proof is put into words with it. */
+  private findPath(from: number, to: number, below: number): readonly Claim[] {
+    const claims = this.claims.slice(0, below)
+    const reachedBy = new Map<number, Claim | undefined>([[from, undefined]])
+    for (const moment of reachedBy.keys()) {
+      if (reachedBy.has(to)) break
+      for (const claim of claims)
+        if (claim.from === moment && !reachedBy.has(claim.to)) reachedBy.set(claim.to, claim)
+    }
     const path: Claim[] = []
-    for (let at = to; at !== from; at = path[0]!.from) path.unshift(by.get(at)!)
+    for (let claim = reachedBy.get(to); claim !== undefined; claim = reachedBy.get(claim.from))
+      path.unshift(claim)
     return path
-  }
-
-  private known({ from, to, relation }: Pair): string {
-    const [one, other] = [this.name(from), this.name(to)]
-    const { process } = this.dependencies.transactions
-    if (relation === PROCESS)
-      return `process ${process[this.problem.of(from)]} performed ${one} before ${other}`
-    if (relation === REALTIME) return `${one} had ended before ${other} began`
-    if (relation === WW) return `a list shows ${one}'s append before ${other}'s`
-    return relation === WR ? this.seen(from, to) : ''
-  }
-
-  private seen(from: number, to: number): string {
-    const { firstRead, source } = this.dependencies
-    const [writer, reader] = [this.problem.of(from), this.problem.of(to)]
-    let read = firstRead[reader]!
-    while (source[read] !== writer) read++
-    return this.did(read)
-  }
-
-  /** "T3 read x = 1 from T1". */
-  private did(read: number): string {
-    const { transactions, read: at, source } = this.dependencies
-    const own = at[read]!
-    const key = formatKey(transactions, transactions.key[own]!)
-    const from = source[read]! < 0 ? 'the initial state' : `T${source[read]! + 1}`
-    return `T${transactions.owner[own]! + 1} read ${key} = ${formatRead(transactions, own)} from ${from}`
-  }
-
-  /** "T2's x = 2". */
-  private wrote(moment: number, read: number): string {
-    const { transactions, read: at, firstWrite, write } = this.dependencies
-    const one = this.problem.of(moment)
-    const key = transactions.key[at[read]!]!
-    const own = write.subarray(firstWrite[one], firstWrite[one + 1])
-    const value = transactions.value[own.find((place) => transactions.key[place] === key)!]!
-    return `${this.name(moment)}, which wrote ${formatValue(transactions, value)} to ${formatKey(transactions, key)}`
-  }
-
-  private bothWrote(from: number, to: number): string {
-    const { transactions, firstWrite, write } = this.dependencies
-    const keys = [from, to].map((moment) => {
-      const one = this.problem.of(moment)
-      return [...write.subarray(firstWrite[one], firstWrite[one + 1])].map(
-        (at) => transactions.key[at]!,
-      )
-    })
-    const key = formatKey(transactions, keys[0]!.find((one) => keys[1]!.includes(one))!)
-    return (
-      `both wrote ${key}, so that one of them had to see the other, ` +
-      `and ${this.name(from)} did not see ${this.name(to)}`
-    )
-  }
-
-  private name(moment: number): string {
-    return `T${this.problem.of(moment) + 1}`
   }
 }

@@ -41,10 +41,10 @@ export const versionsOf = (transactions: Transactions, meter: Meter): Versions =
     return before ?? read
   }
   const read = (at: number): number => {
-    if (value[at] === initial[key[at]!]) return owner.length + key[at]!
     const writer = writers.of(key[at]!, value[at]!)
-    if (writer === NONE) return unwritten(at)
-    return ambiguous[writer] === 1 ? NONE : writer
+    if (writer !== NONE && ambiguous[writer] === 1) return NONE
+    if (value[at] === initial[key[at]!]) return owner.length + key[at]!
+    return writer === NONE ? unwritten(at) : writer
   }
   for (let one = 0; one < size; one++) {
     if (outcome[one] === FAIL) continue

@@ -133,10 +133,14 @@ class Reading {
   /** The other transaction whose version a read saw, or INITIAL; NONE where it is no version of another one. */
   private source(at: number, reader: number): number {
     const { key, value, length, beginning } = this.transactions
-    if (length[at] === SCALAR)
-      return value[at] === beginning.initial[key[at]!]!
-        ? INITIAL
-        : this.writer(key[at]!, value[at]!, reader)
+    if (length[at] === SCALAR) {
+      if (value[at] !== beginning.initial[key[at]!])
+        return this.writer(key[at]!, value[at]!, reader)
+      // A transaction may have written the initial value again.
+      const isRepeated =
+        this.ambiguous.size > 0 && this.ambiguous.has(this.writers.of(key[at]!, value[at]!))
+      return isRepeated ? NONE : INITIAL
+    }
     const { start, items } = this.transactions.names.lists
     const [spine, elements] = [value[at]!, length[at]!]
     if (elements > this.observed[spine]!) this.observed[spine] = elements

@@ -27,24 +27,21 @@ const weaker: readonly Level[] = [
 /** Transactions of a history that is short. */
 const SHORT = 1000
 
-/** The levels that are decided here, or broken by what is found here, by their names in the lattice. */
-const weakLevels: ReadonlySet<string> = new Set([
+/** The levels that are decided here, by their names in the lattice. */
+export const weakLevels: ReadonlySet<string> = new Set([
   'causal',
   'causal-cerone',
-  'prefix',
+  'update-atomic',
   'strong-session-read-atomic',
   'strong-session-monotonic-atomic-view',
   'read-atomic',
   'monotonic-atomic-view',
 ])
 
-/** Whether the weak levels are to be decided where nothing else is wrong: in short histories, and when one is asked for. */
-export const isDue = ({ size }: Transactions, asked: string): boolean =>
-  size <= SHORT || weakLevels.has(asked)
-
 /**
  * Puts what breaks the weak levels into the tally.
  * @param asked the level that is asked for
+ * @returns the strongest levels that were searched
  * @throws OutOfLimits
  */
 export const findWeak = (
@@ -53,12 +50,14 @@ export const findWeak = (
   asked: string,
   tally: Tally,
   meter: Meter,
-): void => {
-  if (!breaks(causal, transactions, type, tally, meter)) return
+): readonly string[] => {
+  const all = ['causal', 'update-atomic']
+  if (!breaks(causal, transactions, type, tally, meter)) return all
   findFractured(transactions, type, tally, meter)
-  const isAsked = ['causal-cerone', 'prefix'].includes(asked) || transactions.size <= SHORT
-  if (isAsked && tally.of('causality-violation') === 0)
-    breaks(causalAlone, transactions, type, tally, meter)
+  if (asked !== 'causal-cerone' && transactions.size > SHORT)
+    return ['strong-session-read-atomic', 'update-atomic']
+  if (tally.of('causality-violation') === 0) breaks(causalAlone, transactions, type, tally, meter)
+  return all
 }
 
 /** Puts what breaks the levels up to read atomic into the tally. @throws OutOfLimits */

@@ -78,6 +78,18 @@ export const ProofDetails = ({ proof, view }: ProofProps) => (
         </ol>
       </>
     )}
+    {proof.reasoning.length === 0 ? null : (
+      <>
+        <h4>The proof, step by step</h4>
+        <ul class="reasoning">
+          {proof.reasoning.map(({ text, indent }, at) => (
+            <li key={at} style={{ marginInlineStart: `${indent}ch` }}>
+              <bdi>{text}</bdi>
+            </li>
+          ))}
+        </ul>
+      </>
+    )}
     {proof.sessions.map(({ process, operations, inProof, omitted }) => (
       <div class="session" key={process}>
         <h4>{`Session of process ${process}`}</h4>

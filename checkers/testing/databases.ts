@@ -1,0 +1,181 @@
+/** For tests and benchmarks: histories of any length from a database of registers, with defects where they are asked for. */
+import type { EventInput } from '../core/history/history.ts'
+import { diceOf } from './stores.ts'
+
+export type Step = readonly [f: string, key: unknown, value: unknown]
+
+export interface Database {
+  readonly seed: number
+  readonly transactions: number
+  readonly keys: number
+  readonly clients?: number
+  /** Snapshot isolation instead of serializability. */
+  readonly snapshots?: boolean
+  /** Written values repeat: they are below this number, and 0 is a delete. */
+  readonly values?: number
+  /** A third of the reads are predicate reads. */
+  readonly scans?: boolean
+  /** How many commits a transaction that only reads may lag behind. It still sees all that its own process saw. */
+  readonly lag?: number
+  /** So many reads return the version before the right one. Often that is harmless. */
+  readonly staleReads?: number
+  /** Of 100 transactions so many fail, and as many have an unknown outcome. */
+  readonly faults?: number
+  /** Transactions that run at once in the middle of the history. */
+  readonly planted?: readonly (readonly Step[])[]
+}
+
+/** Eight transactions without an order: each of the four orders of the writes to x and y closes a cycle. */
+export const FOUR_CASES: readonly (readonly Step[])[] = [
+  [
+    ['w', 'x', 1],
+    ['w', 'a', 1],
+  ],
+  [
+    ['w', 'x', 2],
+    ['w', 'b', 1],
+  ],
+  [
+    ['w', 'y', 1],
+    ['w', 'c', 1],
+  ],
+  [
+    ['w', 'y', 2],
+    ['w', 'd', 1],
+  ],
+  [
+    ['r', 'x', 1],
+    ['r', 'c', 1],
+    ['r', 'd', 1],
+  ],
+  [
+    ['r', 'x', 2],
+    ['r', 'c', 1],
+    ['r', 'd', 1],
+  ],
+  [
+    ['r', 'y', 1],
+    ['r', 'a', 1],
+    ['r', 'b', 1],
+  ],
+  [
+    ['r', 'y', 2],
+    ['r', 'a', 1],
+    ['r', 'b', 1],
+  ],
+]
+
+/** The same seed gives the same history. */
+export const runDatabase = (database: Database, emit: (event: EventInput) => void): void =>
+  new Run(database, emit).run()
+
+export const eventsOf = (database: Database): readonly EventInput[] => {
+  const events: EventInput[] = []
+  runDatabase(database, (event) => events.push(event))
+  return events
+}
+
+interface Client {
+  process: number
+  /** The number of commits that it has seen. */
+  seen: number
+  running?: { readonly steps: readonly Step[]; readonly snapshot: number } | undefined
+  result?: Pick<EventInput, 'type' | 'value'> | undefined
+}
+
+class Run {
+  private readonly dice: (below: number) => number
+  /** By key: the values, and the numbers of their commits. */
+  private readonly versions: { readonly value: number | null; readonly commit: number }[][]
+  /** The commits after which one read is stale. */
+  private readonly staleAfter: number[]
+  private commits = 0
+  private written = 0
+
+  constructor(
+    private readonly database: Database,
+    private readonly emit: (event: EventInput) => void,
+  ) {
+    const { seed, keys, staleReads = 0, transactions } = database
+    this.dice = diceOf(seed)
+    this.versions = Array.from({ length: keys }, () => [{ value: null, commit: 0 }])
+    this.staleAfter = Array.from({ length: staleReads }, () => this.dice(transactions * 0.7))
+    this.staleAfter.sort((a, b) => b - a)
+  }
+
+  run(): void {
+    const { transactions, clients: count = 10 } = this.database
+    const clients = Array.from({ length: count }, (_, process): Client => ({ process, seen: 0 }))
+    for (let begun = 0, open = 0; begun < transactions || open > 0; ) {
+      const client = clients[this.dice(count)]!
+      if (client.result !== undefined) {
+        this.emit({ process: client.process, f: 'txn', ...client.result })
+        if (client.result.type === 'info') client.process += count
+        client.running = undefined
+        client.result = undefined
+        open--
+      } else if (client.running !== undefined) client.result = this.finish(client)
+      else if (begun < transactions) {
+        if (++begun === transactions >> 1) this.plant()
+        const steps = Array.from({ length: 1 + this.dice(4) }, () => this.drawStep())
+        client.running = { steps, snapshot: this.commits }
+        this.emit({ type: 'invoke', process: client.process, f: 'txn', value: steps })
+        open++
+      }
+    }
+  }
+
+  private plant(): void {
+    for (const type of ['invoke', 'ok'] as const)
+      for (const [at, value] of (this.database.planted ?? []).entries())
+        this.emit({ type, process: 1e8 + at, f: 'txn', value })
+  }
+
+  private drawStep(): Step {
+    const { keys, values, scans } = this.database
+    if (this.dice(2) === 0)
+      return [
+        'w',
+        this.dice(keys),
+        values === undefined ? ++this.written : this.dice(values) || null,
+      ]
+    if (scans && this.dice(3) === 0) return ['rp', ['mod', 2, this.dice(2)], null]
+    return ['r', this.dice(keys), null]
+  }
+
+  private finish(client: Client): NonNullable<Client['result']> {
+    const { snapshots, lag = 0, faults = 1 } = this.database
+    const { steps, snapshot } = client.running!
+    const written = steps.filter(([f]) => f === 'w').map(([, key]) => key as number)
+    let seen = snapshots ? snapshot : this.commits
+    if (written.length === 0) seen = Math.max(client.seen, seen - this.dice(lag + 1))
+    const hasConflict = written.some((key) => this.versions[key]!.at(-1)!.commit > seen)
+    const isUnknown = this.dice(100) < faults
+    if (hasConflict || this.dice(100) < (isUnknown ? 50 : faults))
+      return { type: isUnknown ? 'info' : 'fail', value: steps }
+    const own = new Map<number, number | null>()
+    const get = (key: number) => (own.has(key) ? own.get(key)! : this.read(key, seen))
+    const value = steps.map(([f, key, given]): Step => {
+      if (f === 'r') return [f, key, get(key as number)]
+      if (f === 'w') own.set(key as number, given as number | null)
+      if (f === 'w') return [f, key, given]
+      const rows = this.versions.map((_, row) => [row, get(row)] as const)
+      const matching = rows.filter(([, one]) => one !== null && one % 2 === (key as number[])[2])
+      return [f, key, Object.fromEntries(matching)]
+    })
+    this.commits++
+    client.seen = written.length === 0 ? seen : this.commits
+    for (const [key, one] of own) this.versions[key]!.push({ value: one, commit: this.commits })
+    return isUnknown ? { type: 'info', value: steps } : { type: 'ok', value }
+  }
+
+  private read(key: number, seen: number): number | null {
+    const versions = this.versions[key]!
+    let at = versions.findLastIndex(({ commit }) => commit <= seen)
+    if (at > 0 && this.staleAfter.at(-1)! <= this.commits) {
+      this.staleAfter.pop()
+      at--
+    }
+    return versions[at]!.value
+  }
+}

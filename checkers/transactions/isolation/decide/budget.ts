@@ -1,0 +1,50 @@
+/** Limits a part of a check by its steps, so that the same history gives the same result on every machine. */
+import type { Meter } from '../../../shared/limits.ts'
+
+/** Steps between two looks at the limits of the whole check. */
+const POLL_STEPS = 100_000
+
+class OutOfSteps extends Error {
+  override readonly name = 'OutOfSteps'
+}
+
+export class Budget {
+  private spent = 0
+  private nextPoll: number
+  private bytes = 0
+
+  constructor(
+    private readonly meter: Meter,
+    private readonly steps: number,
+  ) {
+    this.nextPoll = Math.min(POLL_STEPS, steps)
+  }
+
+  /** A step takes about ten nanoseconds. @throws OutOfLimits */
+  spend(steps: number): void {
+    this.spent += steps
+    if (this.spent < this.nextPoll) return
+    if (this.spent >= this.steps) throw new OutOfSteps()
+    this.nextPoll = Math.min(this.spent + POLL_STEPS, this.steps)
+    this.meter.poll()
+  }
+
+  /** Counts memory until the work ends. @throws OutOfLimits */
+  hold(bytes: number): void {
+    this.bytes += bytes
+    this.meter.bytes += bytes
+    if (bytes > 100_000) this.meter.poll()
+  }
+
+  /** The result of the work, or undefined if the steps ran out. @throws OutOfLimits */
+  run<T>(work: (budget: Budget) => T): T | undefined {
+    try {
+      return work(this)
+    } catch (error) {
+      if (error instanceof OutOfSteps) return undefined
+      throw error
+    } finally {
+      this.hold(-this.bytes)
+    }
+  }
+}

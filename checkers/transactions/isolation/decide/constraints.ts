@@ -1,0 +1,207 @@
+/**
+ * Lists everything that a level asks of the order of a few transactions, each with its reason in words. The transactions
+ * are called T1, T2, … in the order of their invocations. O(transactions² + reads · writers)
+ */
+import { NONE } from '../../../core/history/typed-arrays.ts'
+import { pluralize } from '../../../shared/format.ts'
+import { PASS, PROCESS, REALTIME, RW, WR, WW } from '../../../shared/relations.ts'
+import { formatKey, formatRead, formatValue } from '../describe.ts'
+import { NEVER, type Part, precedes, rangeOf } from './footprints.ts'
+import { type Level, Moments, SESSION } from './levels.ts'
+import type { Problem } from './read-footprints.ts'
+
+/** One moment comes before another. A fact from a moment to itself only has its words. */
+export interface Fact {
+  readonly from: number
+  readonly to: number
+  readonly relation: number
+  readonly why: string
+}
+
+/** Its `why` applies where the other alternatives are impossible. */
+export interface Alternative extends Fact {
+  /** Its words where it is a case of a proof. */
+  readonly assumed: string
+  /** With partial views, "R did not see V" does not put R before V. It only forbids the opposite. */
+  readonly isNoEdge?: boolean
+  /** What else must hold in this case. */
+  readonly choices?: readonly Choice[]
+}
+
+/** One of the alternatives holds. */
+export interface Choice {
+  readonly question: string
+  readonly alternatives: readonly Alternative[]
+  /** The alternatives are the versions that a read may have seen. */
+  readonly isSource?: true
+}
+
+export class Constraints {
+  readonly moments: number
+  readonly facts: Fact[] = []
+  readonly choices: Choice[] = []
+  private readonly numbers: Moments
+
+  constructor(
+    private readonly problem: Problem,
+    private readonly part: Part,
+    private readonly level: Level,
+  ) {
+    this.numbers = new Moments(level.view)
+    this.moments = this.numbers.begin(part.size)
+    for (let one = 0; one < part.size; one++) {
+      const [from, to] = [this.numbers.begin(one), this.numbers.commit(one)]
+      if (from !== to) this.facts.push({ from, to, relation: PASS, why: '' })
+    }
+    for (let one = 0; one < part.size; one++) {
+      for (let before = one - 1; before >= 0; before--) this.addGivenOrder(before, one)
+      for (const read of rangeOf(part.firstRead, one)) this.addRead(read, one)
+    }
+    for (let one = part.keys; one < part.key.length; one++)
+      for (const other of this.writtenVersions(part.key[one]!))
+        if (one < other) this.addWriters(one, other)
+  }
+
+  private writtenVersions(key: number): readonly number[] {
+    const { part } = this
+    return [...part.key.keys()].filter(
+      (version) => version >= part.keys && part.key[version] === key,
+    )
+  }
+
+  /** One transaction commits before another one begins. */
+  private follows(one: number, other: number, relation: number, why: string): Fact {
+    return { from: this.numbers.commit(one), to: this.numbers.begin(other), relation, why }
+  }
+
+  private addGivenOrder(one: number, other: number): void {
+    const { part, level, facts } = this
+    if (!precedes(part, level.given, one, other)) return
+    const [first, second] = [name(one), name(other)]
+    facts.push(
+      precedes(part, SESSION, one, other)
+        ? this.follows(
+            one,
+            other,
+            PROCESS,
+            `process ${part.process[one]} performed ${first} before ${second}`,
+          )
+        : this.follows(one, other, REALTIME, `${first} had ended before ${second} began`),
+    )
+  }
+
+  private addRead(read: number, reader: number): void {
+    const { part } = this
+    const source = part.source[read]!
+    const versions = source >= 0 ? [source] : part.candidates[~source]!
+    const alternatives = versions
+      .filter((version) => part.writer[version] !== reader)
+      .map((version) => this.readFrom(read, reader, version))
+    if (source >= 0) {
+      this.facts.push(alternatives[0]!)
+      this.choices.push(...alternatives[0]!.choices!)
+      return
+    }
+    const sources = versions.filter((version) => part.writer[version] !== reader)
+    const listed = sources.map((version) => this.nameVersion(version)).join(' or ')
+    const count = part.hidden.get(read)
+    const order = this.level.given === SESSION ? 'the order of its process' : 'real time'
+    const hidden =
+      count === undefined
+        ? ''
+        : ` (${order} rules out ${pluralize(count, 'version')} that would fit: each came later or had been overwritten)`
+    const question =
+      sources.length === 0
+        ? `${this.describeRead(read, reader)}, which no committed version explains${hidden}`
+        : `${this.describeRead(read, reader)}, so it saw ${listed}${hidden}`
+    this.choices.push({ question, alternatives, isSource: true })
+  }
+
+  /** Every other writer of the key came before the version that was read, or after the read. */
+  private readFrom(read: number, reader: number, version: number): Alternative {
+    const { part, numbers } = this
+    const writer = part.writer[version]!
+    const saw = `${this.describeRead(read, reader)} ${part.readAt[read]! < 0 ? 'because it saw' : 'from'} ${this.nameVersion(version)}`
+    const others = this.writtenVersions(part.readKey[read]!).filter(
+      (other) => other !== version && part.writer[other] !== reader,
+    )
+    const choices = (this.level.view === 'committed' ? [] : others).map((other): Choice => {
+      const overwriter = part.writer[other]!
+      const wrote = this.describeWrite(other)
+      const key = this.formatKey(other)
+      const unseen: Alternative = {
+        from: numbers.begin(reader),
+        to: numbers.commit(overwriter),
+        relation: RW,
+        why: `${saw} and had not seen ${wrote}`,
+        assumed: `${name(overwriter)} wrote ${key} after ${name(reader)} had read it`,
+        isNoEdge: this.level.view === 'parallel',
+      }
+      if (writer === NONE) return { question: saw, alternatives: [unseen] }
+      const older: Alternative = {
+        from: numbers.commit(overwriter),
+        to: numbers.commit(writer),
+        relation: WW,
+        why: `${saw} although it had seen ${wrote}`,
+        assumed: `${name(overwriter)} wrote ${key} before ${name(writer)} did`,
+      }
+      const question = `${saw}, so ${name(overwriter)} did not write ${key} between them`
+      return { question, alternatives: [older, unseen] }
+    })
+    const begin = numbers.begin(reader)
+    const from = writer === NONE ? begin : numbers.commit(writer)
+    return { from, to: begin, relation: WR, why: saw, assumed: saw, choices }
+  }
+
+  private addWriters(version: number, otherVersion: number): void {
+    const { part, level, numbers } = this
+    const { rank, writer } = part
+    if (rank !== undefined && Math.min(rank[version]!, rank[otherVersion]!) !== NEVER) {
+      const ordered = [version, otherVersion].sort((a, b) => rank[a]! - rank[b]!)
+      const [one, other] = [writer[ordered[0]!]!, writer[ordered[1]!]!]
+      const where = rank[ordered[1]!] === NEVER ? 'without' : 'before'
+      const why = `a read of ${this.formatKey(version)} shows ${name(one)}'s append ${where} ${name(other)}'s`
+      const fact = this.follows(one, other, WW, why)
+      this.facts.push(level.view === 'prefix' ? { ...fact, to: numbers.commit(other) } : fact)
+      return
+    }
+    if (level.view !== 'snapshot' && level.view !== 'parallel') return
+    const key = this.formatKey(version)
+    const sees = (one: number, other: number): Alternative => {
+      const why = `both wrote ${key}, so that one of them had to see the other, and ${name(one)} did not see ${name(other)}`
+      return { ...this.follows(one, other, WW, why), assumed: `${name(other)} saw ${name(one)}` }
+    }
+    const [one, other] = [writer[version]!, writer[otherVersion]!]
+    this.choices.push({
+      question: `${name(one)} and ${name(other)} both wrote ${key}, so one of them saw the other`,
+      alternatives: [sees(one, other), sees(other, one)],
+    })
+  }
+
+  private nameVersion(version: number): string {
+    const writer = this.part.writer[version]!
+    return writer === NONE ? 'the initial state' : name(writer)
+  }
+
+  private formatKey(version: number): string {
+    return formatKey(this.problem.transactions, this.part.originalKey[this.part.key[version]!]!)
+  }
+
+  private describeRead(read: number, reader: number): string {
+    const { transactions, scans } = this.problem
+    const at = this.part.readAt[read]!
+    const key = this.formatKey(this.part.readKey[read]!)
+    return at < 0
+      ? `${name(reader)}'s read of ${scans[~at]!.text} did not return row ${key}`
+      : `${name(reader)} read ${key} = ${formatRead(transactions, at)}`
+  }
+
+  private describeWrite(version: number): string {
+    const { transactions, type } = this.problem
+    const value = formatValue(transactions, transactions.value[this.part.writtenAt[version]!]!)
+    const verb = type === 'list-append' ? 'appended' : 'wrote'
+    return `${this.nameVersion(version)}, which ${verb} ${value} to ${this.formatKey(version)}`
+  }
+}
+
+export const name = (transaction: number): string => `T${transaction + 1}`

@@ -1,0 +1,106 @@
+/** Decides levels one after another, and remembers what each search has shown about the others. */
+import { impossible, weakerThan } from '../../../shared/isolation-lattice.ts'
+import type { Meter } from '../../../shared/limits.ts'
+import type { Tally } from '../anomaly-tally.ts'
+import { anomalyType, explain, type Refutation } from './explain.ts'
+import { type Footprints, restrict } from './footprints.ts'
+import { type Level, levels, Moments, NO_ORDER, readsLatest } from './levels.ts'
+import type { Problem } from './read-footprints.ts'
+import { replays } from './replay.ts'
+import { type Findings, searchOrder } from './search.ts'
+
+export class Decider {
+  /** The levels for which an order was found, and those that they imply. */
+  readonly proven = new Set<string>()
+  /** The levels that have no order. */
+  private refuted: ReadonlySet<string> = new Set()
+  private unreported: Refutation[] = []
+
+  constructor(
+    readonly problem: Problem,
+    private readonly meter: Meter,
+  ) {}
+
+  isRefuted(name: string): boolean {
+    return this.refuted.has(name)
+  }
+
+  /**
+   * Searches for an order, unless the level is decided already or is none that has one.
+   * @param steps see `searchOrder`
+   * @throws OutOfLimits
+   */
+  decide(name: string, steps: number | 'linear'): void {
+    const declared = levels.get(name)
+    if (declared === undefined || this.proven.has(name) || this.refuted.has(name)) return
+    if (declared.allowsPhantoms && this.problem.scans.length > 0) {
+      // Such a level still forbids a predicate read to see what is not committed.
+      this.decide('read-committed', steps)
+      if (!this.proven.has('read-committed')) return
+    }
+    const level = this.normalize(declared)
+    const findings: Findings = { cores: new Map() }
+    try {
+      searchOrder(this.footprintsFor(level), level, steps, this.meter, findings)
+    } finally {
+      for (const [given, core] of findings.cores) this.addRefutation({ ...level, given }, core)
+    }
+    if (findings.order === undefined) return
+    const found = { ...level, given: findings.order.given }
+    if (!this.verifies(found, findings.order.moments)) return
+    for (const [other, one] of levels) {
+      const isKept = one.view === found.view && one.given <= found.given
+      if (isKept && (!found.allowsPhantoms || this.normalize(one).allowsPhantoms))
+        for (const weaker of weakerThan(other)) this.proven.add(weaker)
+    }
+  }
+
+  /**
+   * Adds an anomaly for each refuted level that no known anomaly breaks. It does not throw OutOfLimits.
+   * @param known the types of the anomalies in other tallies
+   */
+  report(known: readonly string[], tally: Tally): void {
+    const strength = ({ level }: Refutation): number => -impossible([anomalyType(level)]).size
+    for (const refutation of this.unreported.toSorted((a, b) => strength(a) - strength(b))) {
+      const broken = impossible([...known, ...tally.found.keys()])
+      if ([...impossible([anomalyType(refutation.level)])].every((name) => broken.has(name)))
+        continue
+      const { type, ...anomaly } = explain(this.problem, refutation, this.meter)
+      tally.add(type, () => anomaly)
+    }
+    this.unreported = []
+  }
+
+  /** A history without predicate reads has no phantoms to allow, so one search serves both kinds of level. */
+  private normalize(level: Level): Level {
+    return this.problem.scans.length === 0 ? { ...level, allowsPhantoms: true } : level
+  }
+
+  private footprintsFor(level: Level): Footprints {
+    const { footprints, scans } = this.problem
+    if (scans.length === 0 || !level.allowsPhantoms) return footprints
+    return restrict(footprints, [...footprints.original.keys()], level)
+  }
+
+  private addRefutation(level: Level, core: readonly number[]): void {
+    // These views have no level with sessions or real time, which were only the search's assumptions.
+    if (level.given !== NO_ORDER && (level.view === 'prefix' || level.view === 'parallel')) return
+    this.unreported.push({ level, core })
+    this.refuted = new Set([...this.refuted, ...impossible([anomalyType(level)])])
+  }
+
+  /** A store can replay only the views in which a transaction reads one state of it. */
+  private verifies(level: Level, order: Int32Array): boolean {
+    if (!readsLatest(level.view)) return true
+    const { original } = this.problem.footprints
+    const moments = new Moments(level.view)
+    const events = new Int32Array(original.length * 2)
+    let count = 0
+    for (let at = 0; at < order.length; at++) {
+      const one = moments.transaction(order[at]!)
+      if (order[at] === moments.begin(one)) events[count++] = original[one]!
+      if (order[at] === moments.commit(one)) events[count++] = ~original[one]!
+    }
+    return replays(this.problem, level, events, this.meter)
+  }
+}

@@ -1,0 +1,88 @@
+/** Puts a proof into words: one sentence, and numbered steps if one conclusion rests on another. */
+import { PASS } from '../../../shared/relations.ts'
+import { shortened } from '../describe.ts'
+import { name } from './constraints.ts'
+import type { Moments } from './levels.ts'
+import type { Claim, Proof } from './refute.ts'
+
+/** "A transaction begins before it commits" needs no words. */
+const needsWords = ({ relation }: Claim): boolean => relation !== PASS
+
+const countCases = (proof: Proof): number =>
+  'cycle' in proof ? 1 : proof.cases.reduce((sum, one) => sum + countCases(one.proof), 0)
+
+export const summarizeProof = (proof: Proof | undefined, moments: Moments): string => {
+  const general = 'no order of commits explains what these transactions read'
+  if (proof === undefined) return general
+  if ('cases' in proof) {
+    const count = countCases(proof)
+    if (count === 0) return proof.question
+    return count === 1 ? general : `${general}: each of ${count} cases ends in a contradiction`
+  }
+  const who = (moment: number): string => name(moments.transaction(moment))
+  const steps = proof.cycle
+    .filter(needsWords)
+    .map(({ from, to, why }) => `${who(from)} < ${who(to)}, because ${why}`)
+  return `${shortened(steps, 0).join('; ')}: a contradiction`
+}
+
+/** The lines of `Anomaly.reasoning`. None if the summary says it all. */
+export const listReasoning = (proof: Proof | undefined, moments: Moments): readonly string[] => {
+  if (proof === undefined || countCases(proof) === 0) return []
+  if ('cycle' in proof && proof.cycle.every((claim) => !claim.since().some(needsWords))) return []
+  const writer = new Writer(moments)
+  writer.write(proof, [], new Map())
+  return writer.lines
+}
+
+class Writer {
+  readonly lines: string[] = []
+  private steps = 0
+
+  constructor(private readonly moments: Moments) {}
+
+  /**
+   * @param path the numbers of the enclosing cases
+   * @param numbers the steps that were told in these cases
+   */
+  write(proof: Proof, path: readonly number[], numbers: Map<Claim, number>): void {
+    const indent = '  '.repeat(path.length)
+    if ('cycle' in proof) {
+      const cycle = this.tell(proof.cycle, indent, numbers)
+      this.lines.push(`${indent}${cycle} form a cycle: a contradiction.`)
+      return
+    }
+    this.lines.push(
+      `${indent}${proof.question}${proof.cases.length === 0 ? ': a contradiction' : ''}.`,
+    )
+    for (const [at, { assumption, proof: rest }] of proof.cases.entries()) {
+      const inner = [...path, at + 1]
+      this.lines.push(`${indent}Case ${inner.join('.')}:`)
+      this.lines.push(`${indent}  (${++this.steps}) Suppose that ${assumption.why}.`)
+      this.write(rest, inner, new Map([...numbers, [assumption, this.steps]]))
+    }
+  }
+
+  /** Tells each claim once, after those from which it follows. @returns their numbers */
+  private tell(claims: readonly Claim[], indent: string, numbers: Map<Claim, number>): string {
+    const told = [...new Set(claims)].filter(needsWords).map((claim) => {
+      if (!numbers.has(claim)) {
+        const premises = this.tell(claim.since(), indent, numbers)
+        const by = premises === '' ? '' : `, by ${premises}`
+        numbers.set(claim, ++this.steps)
+        this.lines.push(`${indent}(${this.steps}) ${this.describeOrder(claim)}: ${claim.why}${by}.`)
+      }
+      return `(${numbers.get(claim)})`
+    })
+    return told.join(', ')
+  }
+
+  private describeOrder({ from, to }: Claim): string {
+    const { moments } = this
+    const [one, other] = [moments.transaction(from), moments.transaction(to)]
+    if (moments.begin(one) === moments.commit(one)) return `${name(one)} < ${name(other)}`
+    const verb = (moment: number, of: number) =>
+      moment === moments.begin(of) ? 'begins' : 'commits'
+    return `${name(one)} ${verb(from, one)} before ${name(other)} ${verb(to, other)}`
+  }
+}

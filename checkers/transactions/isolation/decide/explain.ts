@@ -1,0 +1,142 @@
+/** Turns transactions without an order into an anomaly: it minimizes them, proves the contradiction, and names it. */
+import type { Anomaly } from '../../../core/checker.ts'
+import { NONE, OK } from '../../../core/history/history.ts'
+import { type Meter, unlessOutOfLimits } from '../../../shared/limits.ts'
+import { minimize } from '../../../shared/minimize.ts'
+import { PASS, relationName } from '../../../shared/relations.ts'
+import { indexOf, READ, type Transactions } from '../columns.ts'
+import { indexesOf, operation, shortened } from '../describe.ts'
+import { Budget } from './budget.ts'
+import { Constraints, name } from './constraints.ts'
+import { listReasoning, summarizeProof } from './describe-proof.ts'
+import { type Footprints, restrict } from './footprints.ts'
+import { type Level, Moments, NO_ORDER, REAL_TIME, SESSION, type View } from './levels.ts'
+import type { Problem } from './read-footprints.ts'
+import { type Proof, refute } from './refute.ts'
+import { searchOrder } from './search.ts'
+
+/** Transactions that the minimizer may search in all. Beyond them a proof stays longer than it must be. */
+const MINIMIZER_TRANSACTIONS = 300_000
+/** The steps of one search of the minimizer, and those of one proof. */
+const SEARCH_STEPS = 3_000_000
+const PROOF_STEPS = 50_000_000
+/** A proof for more transactions is not put into words. */
+const LONGEST_PROOF = 400
+
+/** Transactions that have no order at a level. */
+export interface Refutation {
+  readonly level: Level
+  readonly core: readonly number[]
+}
+
+/** The cycle that every order contains, if a view is impossible. */
+const cycleTypes: Readonly<Record<Exclude<View, 'committed' | 'prefix'>, string>> = {
+  parallel: 'G-single',
+  snapshot: 'G-nonadjacent',
+  serializable: 'G2',
+}
+
+/** The weakest anomaly that is certain where a level has no order. */
+export const anomalyType = ({ view, given, allowsPhantoms }: Level): string => {
+  if (view === 'prefix') return allowsPhantoms ? 'long-fork' : 'long-fork-predicate'
+  const cycle = view === 'committed' ? 'G1c' : `${cycleTypes[view]}${allowsPhantoms ? '-item' : ''}`
+  return `${cycle}${['', '-process', '-realtime'][given]}`
+}
+
+/** Never throws OutOfLimits: when the limits end, the anomaly only has more transactions or fewer words. */
+export const explain = (problem: Problem, refutation: Refutation, meter: Meter): Anomaly => {
+  const { transactions, footprints } = problem
+  const members = minimizeCore(footprints, refutation, meter)
+  const prove = (level: Level): Proof | 'has an order' | undefined => {
+    if (members.length > LONGEST_PROOF) return undefined
+    const constraints = new Constraints(problem, restrict(footprints, members, level), level)
+    const budget = new Budget(meter, PROOF_STEPS)
+    return unlessOutOfLimits(
+      () => budget.run(() => refute(constraints, budget) ?? 'has an order'),
+      () => undefined,
+    )
+  }
+  // The weakest level that these transactions break names the anomaly.
+  let { level } = refutation
+  const weaken = (changes: readonly Partial<Level>[]): void => {
+    const weaker = changes.map((change) => ({ ...level, ...change }))
+    level = weaker.find((one) => typeof prove(one) === 'object') ?? level
+  }
+  if (!level.allowsPhantoms) weaken([{ allowsPhantoms: true }])
+  weaken(
+    ([NO_ORDER, SESSION, REAL_TIME] as const).slice(0, level.given).map((given) => ({ given })),
+  )
+  const proof = prove(level)
+  if (proof === 'has an order')
+    throw new Error(`the search found no order for ${members.length} transactions that have one`)
+  const moments = new Moments(level.view)
+  if (level.view === 'serializable')
+    weaken([{ view: 'committed' }, { view: 'parallel' }, { view: 'snapshot' }])
+  else if (level.view === 'snapshot') weaken([{ view: 'committed' }, { view: 'parallel' }])
+  else if (level.view !== 'committed') weaken([{ view: 'committed' }])
+
+  const originals = members.map((one) => footprints.original[one]!)
+  const names = originals.map((one, at) => `${name(at)} is ${operation(transactions, one)}`)
+  const reasoning = listReasoning(proof, moments)
+  const indexAt = (moment: number): number =>
+    indexOf(transactions, originals[moments.transaction(moment)]!)
+  const edges = (proof !== undefined && 'cycle' in proof ? proof.cycle : [])
+    .filter(({ relation }) => relation !== PASS)
+    .map(({ from, to, relation, why }) => ({
+      from: indexAt(from),
+      to: indexAt(to),
+      relation: relationName(relation),
+      why,
+    }))
+  const part = restrict(footprints, members, level)
+  return {
+    type: findWrongRead(part, level) ?? anomalyType(level),
+    summary: `${summarizeProof(proof, moments)} (${shortened(names, 1).join(', ')})`,
+    ops: indexesOf(transactions, [...originals, ...findListReaders(transactions, part)]),
+    ...(reasoning.length === 0 ? {} : { reasoning }),
+    ...(edges.length === 0 ? {} : { edges }),
+  }
+}
+
+/** The type of a read that no version explains, whatever the order. */
+const findWrongRead = (part: Footprints, { given }: Level): string | undefined => {
+  if (part.size > 1 || given !== NO_ORDER) return undefined
+  const versionsOf = (source: number) => (source < 0 ? part.candidates[~source]! : [source])
+  const read = part.source.findIndex((source) =>
+    versionsOf(source).every((one) => one >= part.keys),
+  )
+  if (read === -1) return undefined
+  if (part.readAt[read]! < 0) return 'predicate-read-miss'
+  return versionsOf(part.source[read]!).length === 0 ? 'G1b' : 'future-read'
+}
+
+const minimizeCore = (
+  footprints: Footprints,
+  { level, core }: Refutation,
+  meter: Meter,
+): readonly number[] => {
+  let left = MINIMIZER_TRANSACTIONS
+  return minimize(core, (members) => {
+    left -= members.length
+    if (left < 0) return false
+    meter.poll()
+    const { cores } = searchOrder(restrict(footprints, members, level), level, SEARCH_STEPS, meter)
+    return [...cores.keys()].some((given) => given <= level.given)
+  })
+}
+
+/** Where two of the transactions append to a list, its longest read shows their order. */
+const findListReaders = (transactions: Transactions, part: Footprints): readonly number[] => {
+  const { owner, kind, key, length, outcome } = transactions
+  const written = [...part.key.subarray(part.keys)].map((one) => part.originalKey[one]!)
+  const shared = new Set(written.filter((one, at) => written.indexOf(one) !== at))
+  if (part.rank === undefined || shared.size === 0) return []
+  const longest = new Map<number, number>()
+  for (let at = 0; at < owner.length; at++) {
+    if (kind[at] !== READ || owner[at] === NONE || outcome[owner[at]!] !== OK) continue
+    if (!shared.has(key[at]!)) continue
+    const known = longest.get(key[at]!)
+    if (length[at]! > (known === undefined ? 0 : length[known]!)) longest.set(key[at]!, at)
+  }
+  return [...longest.values()].map((read) => owner[read]!)
+}

@@ -1,0 +1,180 @@
+/** The graph with which a search starts: what is certain about the order of the moments. O(reads + writes + events) */
+import { NONE } from '../../../core/history/typed-arrays.ts'
+import { bucketSort, sortedIndices } from '../../../shared/sorting.ts'
+import type { Budget } from './budget.ts'
+import { type Footprints, NEVER } from './footprints.ts'
+import { type Given, Moments, REAL_TIME, readsLatest, SESSION, type View } from './levels.ts'
+import { KNOWN, OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
+
+export interface Start {
+  /** Its nodes are the moments, and behind them points in time. It is not sorted yet. */
+  readonly graph: OrderedGraph
+  /** All nodes, in the order in which the database has probably worked. */
+  readonly preferred: Int32Array
+}
+
+export const buildGraph = (
+  footprints: Footprints,
+  view: View,
+  given: Given,
+  budget: Budget,
+): Start => {
+  const { size, source, writer, rank } = footprints
+  const moments = new Moments(view)
+  const events = sortEvents(footprints)
+  const points = given === REAL_TIME ? countPoints(events) : 0
+  const edges = size * 4 + points + source.length * 2 + (rank === undefined ? 0 : writer.length)
+  const graph = new OrderedGraph(moments.begin(size) + points, edges, budget)
+  const preferred = addEvents(graph, events, moments, footprints, given === REAL_TIME)
+  if (given >= SESSION) addSessions(graph, footprints, moments)
+  const next =
+    rank === undefined
+      ? findUpdates(footprints, view)
+      : addVersionOrder(graph, footprints, rank, view)
+  addReads(graph, footprints, view, next)
+  return { graph, preferred }
+}
+
+/** Invocations (`one`) and completions (`~one`) in the order of the history. */
+const sortEvents = ({ size, invoked, completed }: Footprints): Int32Array => {
+  let last = 0
+  for (let one = 0; one < size; one++)
+    last = Math.max(last, completed[one] === NEVER ? invoked[one]! : completed[one]!)
+  // A few transactions of a long history are sorted by comparison.
+  if (last > size * 64) {
+    const times = [...invoked, ...completed]
+    const order = sortedIndices(times).filter((at) => times[at] !== NEVER)
+    return order.map((at) => (at < size ? at : ~(at - size)))
+  }
+  const events = new Int32Array(last + 1).fill(NEVER)
+  for (let one = 0; one < size; one++) {
+    events[invoked[one]!] = one
+    if (completed[one] !== NEVER) events[completed[one]!] = ~one
+  }
+  let count = 0
+  for (let at = 0; at <= last; at++) if (events[at] !== NEVER) events[count++] = events[at]!
+  return events.subarray(0, count)
+}
+
+/** Completions without an invocation between them share one point in time. */
+const startsPoint = (events: Int32Array, at: number): boolean =>
+  events[at]! < 0 && events[at - 1]! >= 0
+
+const countPoints = (events: Int32Array): number => {
+  let count = 0
+  for (let at = 0; at < events.length; at++) if (startsPoint(events, at)) count++
+  return count
+}
+
+/**
+ * Real time needs three edges a transaction: its commit leads to a point in time, each point leads to the next, and
+ * the latest point leads to its begin.
+ * @returns the preferred order: commits as their transactions completed, and those of unknown outcome last
+ */
+const addEvents = (
+  graph: OrderedGraph,
+  events: Int32Array,
+  moments: Moments,
+  { size, completed }: Footprints,
+  keepsRealTime: boolean,
+): Int32Array => {
+  const preferred = new Int32Array(graph.size)
+  let count = 0
+  const prefer = (one: number): void => {
+    if (moments.begin(one) !== moments.commit(one)) {
+      graph.add(moments.begin(one), moments.commit(one), KNOWN)
+      preferred[count++] = moments.begin(one)
+    }
+    preferred[count++] = moments.commit(one)
+  }
+  const firstPoint = moments.begin(size)
+  let point = firstPoint - 1
+  for (let at = 0; at < events.length; at++) {
+    const event = events[at]!
+    if (event < 0) prefer(~event)
+    if (!keepsRealTime) continue
+    if (startsPoint(events, at) && ++point > firstPoint) graph.add(point - 1, point, REAL_TIME_EDGE)
+    if (event < 0) graph.add(moments.commit(~event), point, REAL_TIME_EDGE)
+    else if (point >= firstPoint) graph.add(point, moments.begin(event), REAL_TIME_EDGE)
+    if (event < 0 && (at + 1 === events.length || events[at + 1]! >= 0)) preferred[count++] = point
+  }
+  for (let one = 0; one < size; one++) if (completed[one] === NEVER) prefer(one)
+  return preferred
+}
+
+const addSessions = (
+  graph: OrderedGraph,
+  { size, process, completed }: Footprints,
+  moments: Moments,
+): void => {
+  const last = new Map<number, number>()
+  for (let one = 0; one < size; one++) {
+    const before = last.get(process[one]!)
+    if (before !== undefined) graph.add(moments.commit(before), moments.begin(one), SESSION_EDGE)
+    if (completed[one] !== NEVER) last.set(process[one]!, one)
+  }
+}
+
+/**
+ * A transaction that reads a register and writes it installs the next version, unless the level allows lost updates.
+ * @returns the writer of the next version by version, or NONE
+ */
+const findUpdates = (footprints: Footprints, view: View): Int32Array => {
+  const { size, keys, firstVersion, key, firstRead, readKey, source } = footprints
+  const next = new Int32Array(key.length).fill(NONE)
+  if (view === 'prefix') return next
+  const lastWriter = new Int32Array(keys).fill(NONE)
+  for (let one = 0; one < size; one++) {
+    for (let at = firstVersion[one]!; at < firstVersion[one + 1]!; at++) lastWriter[key[at]!] = one
+    for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++)
+      if (source[at]! >= 0 && lastWriter[readKey[at]!] === one) next[source[at]!] = one
+  }
+  return next
+}
+
+/** Appends that nobody read come after all others. @returns the writer of the next version by version, or NONE */
+const addVersionOrder = (
+  graph: OrderedGraph,
+  { keys, key, writer }: Footprints,
+  rank: Int32Array,
+  view: View,
+): Int32Array => {
+  const moments = new Moments(view)
+  const next = new Int32Array(key.length).fill(NONE)
+  let highest = 0
+  for (let at = keys; at < key.length; at++)
+    if (rank[at] !== NEVER && rank[at]! > highest) highest = rank[at]!
+  const buckets = rank.slice()
+  for (let at = keys; at < key.length; at++) if (rank[at] === NEVER) buckets[at] = highest + 1
+  const { items } = bucketSort(buckets, highest + 2)
+  const previous = items.slice(0, keys)
+  for (let at = keys; at < items.length; at++) {
+    const version = items[at]!
+    const before = previous[key[version]!]!
+    const one = writer[version]!
+    const moment = view === 'prefix' ? moments.commit(one) : moments.begin(one)
+    if (before >= keys) graph.add(moments.commit(writer[before]!), moment, KNOWN)
+    if (rank[version] === NEVER) continue
+    next[before] = one
+    previous[key[version]!] = version
+  }
+  return next
+}
+
+/** A read comes after the writer of its version, and before the writer of the next one. */
+const addReads = (
+  graph: OrderedGraph,
+  { size, keys, writer, firstRead, source }: Footprints,
+  view: View,
+  next: Int32Array,
+): void => {
+  const moments = new Moments(view)
+  for (let one = 0; one < size; one++)
+    for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++) {
+      const version = source[at]!
+      if (version < 0) continue
+      if (version >= keys) graph.add(moments.commit(writer[version]!), moments.begin(one), KNOWN)
+      if (readsLatest(view) && next[version] !== NONE && next[version] !== one)
+        graph.add(moments.begin(one), moments.commit(next[version]!), KNOWN)
+    }
+}

@@ -1,0 +1,231 @@
+/**
+ * Adds every edge whose alternative would close a cycle, until there is none left (Tan et al., Cobra, OSDI 2020). If R
+ * read x from W, and V writes x too:
+ *
+ * - V before R gives V before W.
+ * - W before V gives R before V.
+ *
+ * Vector clocks over chains of the graph answer "before". Of the writers in one chain, only the last one before R and
+ * the first one after W matter. A pass takes O((edges + reads · log writers) · chains).
+ */
+import { NONE } from '../../../core/history/typed-arrays.ts'
+import { bucketSort } from '../../../shared/sorting.ts'
+import type { Budget } from './budget.ts'
+import type { Footprints } from './footprints.ts'
+import { Moments, type View } from './levels.ts'
+import { INFERRED, type OrderedGraph, SESSION_EDGE } from './ordered-graph.ts'
+
+/** The clocks take 400 MB at most. Without them the search is slower, but still complete. */
+const MOST_CLOCK_ENTRIES = 100_000_000
+
+/** An edge was inferred because a path of edges older than `below` leads from one moment to another. */
+export interface Premise {
+  readonly from: number
+  readonly to: number
+  readonly below: number
+}
+
+export class Pruner {
+  private readonly moments: Moments
+  private readonly firstEdge: number
+  /** The fields of each inferred edge's premise. */
+  private readonly premises: number[] = []
+  /** By node. */
+  private readonly chain: Int32Array
+  private chains = 0
+  /** For each node and chain: the position of the last node of the chain that reaches it, plus 1. */
+  private clocks = new Int32Array(0)
+  private passStart = 0
+  /** The commits of all writers by key, chain and position. They form a group for each key and chain. */
+  private commits = new Int32Array(0)
+  private groupStart: number[] = []
+  private readonly firstGroup: Int32Array
+
+  /** @param graph must be sorted */
+  constructor(
+    private readonly footprints: Footprints,
+    private readonly view: View,
+    private readonly graph: OrderedGraph,
+    private readonly budget: Budget,
+  ) {
+    this.moments = new Moments(view)
+    this.firstEdge = graph.edges
+    this.chain = new Int32Array(graph.size)
+    this.firstGroup = new Int32Array(footprints.keys + 1)
+  }
+
+  /** @returns the edges of a cycle, if one appears */
+  prune(): number[] | undefined {
+    const { graph, footprints } = this
+    let cycle: number[] | undefined
+    const keepCycle = (edges: number[]): boolean => {
+      cycle = edges
+      return false
+    }
+    do {
+      this.passStart = graph.edges
+      this.findChains()
+      if (graph.size * this.chains > MOST_CLOCK_ENTRIES) break
+      this.computeClocks()
+      this.groupWriters()
+      for (let one = 0; one < footprints.size; one++) {
+        this.inferFromReads(one)
+        if (this.view === 'snapshot') this.inferFromWrites(one)
+      }
+      this.budget.hold((graph.edges - this.passStart) * 24)
+    } while (graph.edges > this.passStart && graph.sort(graph.nodeAt, keepCycle))
+    this.budget.hold(-this.clocks.byteLength)
+    this.clocks = new Int32Array(0)
+    return cycle
+  }
+
+  premiseOf(edge: number): Premise {
+    const [from, to, below] = this.premises.slice(
+      (edge - this.firstEdge) * 3,
+      (edge - this.firstEdge) * 3 + 3,
+    )
+    return { from: from!, to: to!, below: below! }
+  }
+
+  /** A node continues the chain that ends in one of its predecessors, if possible that of its transaction or session. */
+  private findChains(): void {
+    const { graph, chain, moments } = this
+    const isLast = new Uint8Array(graph.size)
+    this.chains = 0
+    for (const node of graph.nodeAt) {
+      let best = NONE
+      for (let edge = graph.firstIn[node]!; edge !== NONE; edge = graph.nextIn[edge]!) {
+        const from = graph.from[edge]!
+        if (isLast[from] === 0) continue
+        best = from
+        if (graph.label[edge] === SESSION_EDGE) break
+        if (moments.transaction(from) === moments.transaction(node)) break
+      }
+      if (best !== NONE) isLast[best] = 0
+      chain[node] = best === NONE ? this.chains++ : chain[best]!
+      isLast[node] = 1
+    }
+  }
+
+  private computeClocks(): void {
+    const { graph, chain, chains } = this
+    const entries = graph.size * chains
+    if (entries > this.clocks.length) {
+      this.budget.hold((entries - this.clocks.length) * 4)
+      this.clocks = new Int32Array(entries)
+    } else this.clocks.fill(0, 0, entries)
+    const { clocks } = this
+    for (const node of graph.nodeAt) {
+      const row = node * chains
+      for (let edge = graph.firstIn[node]!; edge !== NONE; edge = graph.nextIn[edge]!) {
+        const from = graph.from[edge]!
+        if (this.reaches(from, node)) continue
+        for (let at = 0, other = from * chains; at < chains; at++)
+          if (clocks[other + at]! > clocks[row + at]!) clocks[row + at] = clocks[other + at]!
+        this.budget.spend(1 + (chains >> 3))
+      }
+      clocks[row + chain[node]!] = graph.position[node]! + 1
+    }
+  }
+
+  private reaches(from: number, to: number): boolean {
+    return this.clocks[to * this.chains + this.chain[from]!]! > this.graph.position[from]!
+  }
+
+  private groupWriters(): void {
+    const { graph, chain, moments, firstGroup } = this
+    const { size, keys, key, firstVersion } = this.footprints
+    const byChain = bucketSort(
+      graph.nodeAt.map((node) => chain[node]!),
+      this.chains,
+    )
+    const nodes = new Int32Array(key.length - keys)
+    const keyAt = new Int32Array(key.length - keys)
+    let count = 0
+    for (const position of byChain.items) {
+      const node = graph.nodeAt[position]!
+      const one = moments.transaction(node)
+      if (one >= size || node !== moments.commit(one)) continue
+      for (let version = firstVersion[one]!; version < firstVersion[one + 1]!; version++) {
+        nodes[count] = node
+        keyAt[count++] = key[version]!
+      }
+    }
+    const { offset, items } = bucketSort(keyAt, keys)
+    const commits = items.map((at) => nodes[at]!)
+    this.commits = commits
+    this.groupStart = []
+    for (let one = 0; one < keys; one++) {
+      for (let at = offset[one]!; at < offset[one + 1]!; at++)
+        if (at === offset[one] || chain[commits[at]!] !== chain[commits[at - 1]!])
+          this.groupStart.push(at)
+      firstGroup[one + 1] = this.groupStart.length
+    }
+    this.groupStart.push(commits.length)
+  }
+
+  private inferFromReads(reader: number): void {
+    const { moments, firstGroup } = this
+    const { firstRead, readKey, source, writer } = this.footprints
+    const begin = moments.begin(reader)
+    for (let read = firstRead[reader]!; read < firstRead[reader + 1]!; read++) {
+      if (source[read]! < 0) continue
+      const from = writer[source[read]!]!
+      const written = from === NONE ? NONE : moments.commit(from)
+      const key = readKey[read]!
+      this.budget.spend((firstGroup[key + 1]! - firstGroup[key]!) * 3)
+      for (let group = firstGroup[key]!; group < firstGroup[key + 1]!; group++) {
+        const earlier = written === NONE ? NONE : this.findLastBefore(group, begin, false)
+        if (earlier !== NONE) this.infer(earlier, written, earlier, begin)
+        const later = this.findFirstAfter(group, written)
+        if (later !== NONE) this.infer(begin, later, written === NONE ? later : written, later)
+      }
+    }
+  }
+
+  /** A writer of the same key that began before this one committed has committed before this one began. */
+  private inferFromWrites(one: number): void {
+    const { moments, firstGroup } = this
+    const { firstVersion, key } = this.footprints
+    const commit = moments.commit(one)
+    for (let version = firstVersion[one]!; version < firstVersion[one + 1]!; version++) {
+      const [first, end] = [firstGroup[key[version]!]!, firstGroup[key[version]! + 1]!]
+      this.budget.spend((end - first) * 2)
+      for (let group = first; group < end; group++) {
+        const earlier = this.findLastBefore(group, commit, true)
+        if (earlier !== NONE) this.infer(earlier, moments.begin(one), earlier - 1, commit)
+      }
+    }
+  }
+
+  /** The last commit of a group that reaches another transaction's moment, or whose begin does. */
+  private findLastBefore(group: number, moment: number, byBegin: boolean): number {
+    const { commits, groupStart } = this
+    let [low, high] = [groupStart[group]!, groupStart[group + 1]!]
+    while (low < high) {
+      const middle = (low + high) >> 1
+      const commit = commits[middle]!
+      if (commit !== moment && this.reaches(byBegin ? commit - 1 : commit, moment)) low = middle + 1
+      else high = middle
+    }
+    return low === groupStart[group] ? NONE : commits[low - 1]!
+  }
+
+  /** The first commit of a group that another commit reaches. The initial state, NONE, reaches all. */
+  private findFirstAfter(group: number, commit: number): number {
+    const { commits, groupStart } = this
+    let [low, high] = [groupStart[group]!, groupStart[group + 1]!]
+    while (commit !== NONE && low < high) {
+      const middle = (low + high) >> 1
+      if (commits[middle] !== commit && this.reaches(commit, commits[middle]!)) high = middle
+      else low = middle + 1
+    }
+    return low === groupStart[group + 1] ? NONE : commits[low]!
+  }
+
+  private infer(from: number, to: number, becauseFrom: number, becauseTo: number): void {
+    if (this.reaches(from, to)) return
+    this.graph.add(from, to, INFERRED)
+    this.premises.push(becauseFrom, becauseTo, this.passStart)
+  }
+}

@@ -1,0 +1,283 @@
+/** Finds the versions that each read may have seen. O(micro-operations + elements of lists + scans · keys) */
+import { FAIL, NONE, OK } from '../../../core/history/history.ts'
+import { appendTo } from '../../../core/maps.ts'
+import type { Meter } from '../../../shared/limits.ts'
+import { initialElements, keyOf, READ, SCALAR, type Transactions, valueFor } from '../columns.ts'
+import type { DataType } from '../initial.ts'
+import type { Scan } from '../scans.ts'
+import type { Writers } from '../writers.ts'
+import { type Footprints, NEVER, ReadColumns } from './footprints.ts'
+
+/** A history, ready for the search. */
+export interface Problem {
+  readonly transactions: Transactions
+  readonly type: DataType
+  readonly scans: readonly Scan[]
+  readonly footprints: Footprints
+  /** Reads that are wrong in every order, such as aborted reads. They are anomalies of their own, and the search ignores them. */
+  readonly ignored: ReadonlySet<number>
+}
+
+/** Lists must not contain an element twice. @throws OutOfLimits */
+export const readProblem = (
+  transactions: Transactions,
+  type: DataType,
+  scans: readonly Scan[],
+  writers: Writers,
+  meter: Meter,
+): Problem => {
+  const reader = new Reader(transactions, scans, writers, meter)
+  const footprints = reader.read(type)
+  meter.hold(footprints.size * 24 + footprints.key.length * 16 + footprints.source.length * 12)
+  return { transactions, type, scans, footprints, ignored: reader.ignored }
+}
+
+class Reader {
+  readonly ignored = new Set<number>()
+  private readonly original: Int32Array
+  private readonly firstVersion: Int32Array
+  private readonly writer: Int32Array
+  private readonly key: Int32Array
+  private readonly writtenAt: Int32Array
+  /** By micro-operation: the version that its transaction leaves of its key. */
+  private readonly versionAt: Int32Array
+  private readonly reads: ReadColumns
+  /** By key: the transaction that wrote it last while its reads were collected, and the code of its value. */
+  private readonly ownWriter: Int32Array
+  private readonly ownValue: Int32Array
+  /** The `source` of reads that several versions explain, by their key and their value or predicate. */
+  private readonly groups = new Map<string, number>()
+  /** By key. Only histories with repeated values or scans need it. */
+  private versionsOfKey: Map<number, number[]> | undefined
+
+  constructor(
+    private readonly transactions: Transactions,
+    private readonly scans: readonly Scan[],
+    private readonly writers: Writers,
+    private readonly meter: Meter,
+  ) {
+    const { size, outcome, first, end, kind, keys, owner } = transactions
+    const original = new Int32Array(size)
+    let [count, writes, reads] = [0, 0, 0]
+    for (let one = 0; one < size; one++) {
+      if (outcome[one] === FAIL) continue
+      original[count++] = one
+      for (let at = first[one]!; at < end[one]!; at++)
+        if (kind[at] === READ) reads++
+        else writes++
+    }
+    this.original = original.subarray(0, count)
+    this.firstVersion = new Int32Array(count + 1)
+    this.writer = new Int32Array(keys + writes).fill(NONE)
+    this.key = new Int32Array(keys + writes)
+    this.writtenAt = new Int32Array(keys + writes).fill(NONE)
+    this.versionAt = new Int32Array(owner.length).fill(NONE)
+    this.reads = new ReadColumns(count, reads)
+    this.ownWriter = new Int32Array(keys).fill(NONE)
+    this.ownValue = new Int32Array(keys)
+  }
+
+  read(type: DataType): Footprints {
+    const { original, transactions, firstVersion } = this
+    const versions = this.addVersions()
+    const rank = type === 'list-append' ? this.rankVersions(versions) : undefined
+    if (rank === undefined) this.addRegisterReads()
+    else this.addListReads()
+    const [process, invoked, completed] = [original.slice(), original.slice(), original.slice()]
+    for (let at = 0; at < original.length; at++) {
+      const one = original[at]!
+      process[at] = transactions.process[one]!
+      invoked[at] = transactions.invoked[one]!
+      completed[at] = transactions.outcome[one] === OK ? transactions.completed[one]! : NEVER
+    }
+    return {
+      size: original.length,
+      original,
+      process,
+      invoked,
+      completed,
+      keys: transactions.keys,
+      originalKey: this.key.subarray(0, transactions.keys),
+      firstVersion,
+      writer: this.writer.subarray(0, versions),
+      key: this.key.subarray(0, versions),
+      writtenAt: this.writtenAt.subarray(0, versions),
+      rank,
+      ...this.reads.finish(),
+    }
+  }
+
+  /** @returns the number of versions */
+  private addVersions(): number {
+    const { original, firstVersion, writer, writtenAt, versionAt } = this
+    const { first, end, kind, key, keys } = this.transactions
+    const latest = new Int32Array(keys)
+    for (let one = 0; one < keys; one++) this.key[one] = one
+    let count = keys
+    for (let one = 0; one < original.length; one++) {
+      firstVersion[one] = count
+      for (let at = first[original[one]!]!; at < end[original[one]!]!; at++) {
+        if (kind[at] === READ) continue
+        if (latest[key[at]!]! < firstVersion[one]!) latest[key[at]!] = count++
+        const version = latest[key[at]!]!
+        writer[version] = one
+        this.key[version] = key[at]!
+        writtenAt[version] = at
+        versionAt[at] = version
+      }
+    }
+    firstVersion[original.length] = count
+    return count
+  }
+
+  /** The longest list that was read of a key shows the order of its versions. */
+  private rankVersions(versions: number): Int32Array {
+    const { owner, kind, key, keys, length, value, outcome, names } = this.transactions
+    const longest = new Int32Array(keys).fill(NONE)
+    for (let at = 0; at < owner.length; at++) {
+      if (kind[at] !== READ || owner[at] === NONE || length[at]! <= 0) continue
+      const known = longest[key[at]!]!
+      if (outcome[owner[at]!] === OK && (known === NONE || length[at]! > length[known]!))
+        longest[key[at]!] = at
+    }
+    const rank = new Int32Array(versions).fill(NEVER).fill(0, 0, keys)
+    for (const read of longest) {
+      if (read === NONE) continue
+      const codes = names.lists.codes(value[read]!, length[read]!)
+      for (let place = codes.length - 1; place >= 0; place--) {
+        const append = this.writers.of(key[read]!, codes[place]!)
+        if (append !== NONE && this.versionAt[append] !== NONE)
+          rank[this.versionAt[append]!] = place + 1
+      }
+    }
+    return rank
+  }
+
+  private addListReads(): void {
+    const { original, reads } = this
+    const { first, end, kind, key, outcome } = this.transactions
+    for (let one = 0; one < original.length; one++) {
+      const own = original[one]!
+      this.meter.step()
+      if (outcome[own] === OK)
+        for (let at = first[own]!; at < end[own]!; at++) {
+          if (kind[at] !== READ) continue
+          const source = this.findListSource(at)
+          if (source === undefined) this.ignored.add(at)
+          else reads.add(key[at]!, source, at)
+        }
+      reads.endTransaction(one)
+    }
+  }
+
+  /** The reader's own appends stand behind the version that it saw. */
+  private findListSource(read: number): number | undefined {
+    const { key, value, length, owner, names } = this.transactions
+    if (length[read] === SCALAR) return key[read]!
+    const start = names.lists.start.items[value[read]!]!
+    const initial = initialElements(this.transactions, key[read]!).length
+    for (let place = length[read]! - 1; place >= initial; place--) {
+      const append = this.writers.of(key[read]!, names.lists.items[start + place]!)
+      if (append === NONE || owner[append] !== owner[read]) return this.versionLeftBy(append)
+    }
+    return key[read]!
+  }
+
+  /** Undefined if the write failed, or its transaction overwrote it. */
+  private versionLeftBy(write: number): number | undefined {
+    const version = write === NONE ? NONE : this.versionAt[write]!
+    return version !== NONE && this.writtenAt[version] === write ? version : undefined
+  }
+
+  private addRegisterReads(): void {
+    const { original, reads, scans } = this
+    const { first, end, outcome } = this.transactions
+    const isRepeated = this.writers.ambiguous()
+    for (let one = 0, scan = 0; one < original.length; one++) {
+      const own = original[one]!
+      this.meter.step()
+      if (outcome[own] === OK)
+        for (let at = first[own]!; at <= end[own]!; at++) {
+          while (scans[scan]?.transaction === own && scans[scan]!.step === at - first[own]!)
+            this.addScan(scan++, one)
+          if (at < end[own]!) this.addRegisterStep(at, one, isRepeated)
+        }
+      reads.endTransaction(one)
+    }
+  }
+
+  private addRegisterStep(at: number, one: number, isRepeated: Uint8Array): void {
+    const { kind, owner, beginning } = this.transactions
+    const key = this.transactions.key[at]!
+    const value = this.transactions.value[at]!
+    if (kind[at] !== READ) {
+      this.ownWriter[key] = one
+      this.ownValue[key] = value
+      return
+    }
+    if (this.ownWriter[key] === one) {
+      if (this.ownValue[key] !== value) this.ignored.add(at)
+      return
+    }
+    const write = this.writers.of(key, value)
+    let source: number | undefined
+    if (write !== NONE && isRepeated[write] === 1)
+      source = this.findCandidates(key, `=${value}`, (code) => code === value, one)
+    else if (value === beginning.initial[key]) source = key
+    else if (write !== NONE && owner[write] !== owner[at]) source = this.versionLeftBy(write)
+    if (source === undefined) this.ignored.add(at)
+    else this.reads.add(key, source, at)
+  }
+
+  /** A scan has read a version that does not match of every key that it did not return. */
+  private addScan(number: number, one: number): void {
+    const { transactions, reads } = this
+    const { rows, matches, text } = this.scans[number]!
+    const misses = (code: number): boolean => !matches(valueFor(transactions, code))
+    for (let key = 0; key < transactions.keys; key++) {
+      this.meter.step()
+      if (rows.has(String(keyOf(transactions, key)))) continue
+      if (this.ownWriter[key] === one) {
+        if (!misses(this.ownValue[key]!)) reads.add(key, reads.addCandidates([]), ~number)
+        continue
+      }
+      const source = this.findCandidates(key, text, misses, one)
+      const count = source >= 0 ? 1 : reads.candidates[~source]!.length
+      if (source >= 0 || count < this.versionsOfKey!.get(key)!.length)
+        reads.add(key, source, ~number)
+    }
+  }
+
+  /** @param name the same for all reads of the key that the same values explain */
+  private findCandidates(
+    key: number,
+    name: string,
+    explains: (code: number) => boolean,
+    reader: number,
+  ): number {
+    const { value, beginning } = this.transactions
+    let source = this.groups.get(`${key} ${name}`)
+    if (source === undefined) {
+      this.versionsOfKey ??= this.groupVersions()
+      const versions = this.versionsOfKey.get(key)!.filter((version) => {
+        this.meter.step()
+        return explains(
+          version === key ? beginning.initial[key]! : value[this.writtenAt[version]!]!,
+        )
+      })
+      source = this.reads.addCandidates(versions)
+      this.groups.set(`${key} ${name}`, source)
+    }
+    const versions = this.reads.candidates[~source]!
+    if (versions.length > 2) return source
+    const foreign = versions.filter((version) => this.writer[version] !== reader)
+    return foreign.length === 1 ? foreign[0]! : source
+  }
+
+  private groupVersions(): Map<number, number[]> {
+    const versions = new Map<number, number[]>()
+    for (let version = 0; version < this.firstVersion.at(-1)!; version++)
+      appendTo(versions, this.key[version]!, version)
+    return versions
+  }
+}

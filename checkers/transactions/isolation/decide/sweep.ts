@@ -1,0 +1,261 @@
+/**
+ * Runs the graph's order against a store, and turns the first thing that goes wrong into a clause:
+ *
+ * - R read x from W, but V overwrote it before R began: V commits before W, or R begins before V commits.
+ * - Under snapshot isolation, two writers of a key overlap: one commits before the other begins.
+ * - Several versions explain a read, and none is current: the read saw one of them.
+ *
+ * There are reads · writers such clauses, and most are never needed. When the order changes, the sweep steps back only
+ * to the first node that has moved, so a history with local conflicts takes linear time.
+ */
+import { NONE } from '../../../core/history/typed-arrays.ts'
+import { binarySearch } from '../../../shared/sorting.ts'
+import type { Budget } from './budget.ts'
+import { FEW_CANDIDATES, type Footprints, isHidden, precedes } from './footprints.ts'
+import { type Given, Moments, type View } from './levels.ts'
+import type { OrderedGraph } from './ordered-graph.ts'
+import type { Clause, Solver } from './solver.ts'
+
+/** How many versions back the sweep looks for writers that certainly precede a read. Fewer only make a clause longer. */
+const LOOK_BACK = 32
+
+export class Sweep {
+  private readonly moments: Moments
+  /** The nodes that have run, in their order. */
+  private readonly done: Int32Array
+  private count = 0
+  /** By key: its version in the store. */
+  private readonly current: Int32Array
+  /** By version: the one that it has replaced. */
+  private readonly replaced: Int32Array
+  /** By read with candidates, and by version: the literal "the read saw this version". */
+  private readonly choices = new Map<number, Map<number, number>>()
+
+  /** @param givenOf by transaction: the order that it must keep at present */
+  constructor(
+    private readonly footprints: Footprints,
+    private readonly view: View,
+    private readonly givenOf: Uint8Array,
+    private readonly graph: OrderedGraph,
+    private readonly solver: Solver,
+    private readonly budget: Budget,
+  ) {
+    this.moments = new Moments(view)
+    this.done = new Int32Array(graph.size)
+    this.current = footprints.key.slice(0, footprints.keys)
+    this.replaced = new Int32Array(footprints.key.length)
+    budget.hold(this.done.byteLength + this.replaced.byteLength * 2)
+  }
+
+  /** A clause that the order breaks, with the literal first that moves it least. Undefined if the order explains all reads. */
+  findBrokenClause(): Clause | undefined {
+    const { graph, moments, done, current, replaced } = this
+    const { size, firstVersion, key } = this.footprints
+    this.rewind(graph.changedFrom)
+    graph.changedFrom = graph.size
+    const start = this.count
+    let clause: Clause | undefined
+    for (; this.count < graph.size; this.count++) {
+      const node = graph.nodeAt[this.count]!
+      const one = moments.transaction(node)
+      done[this.count] = node
+      if (one >= size) continue
+      if (node === moments.begin(one)) clause = this.checkReads(one)
+      else if (this.view === 'snapshot') clause = this.checkWrites(one)
+      if (clause !== undefined) break
+      if (node !== moments.commit(one)) continue
+      for (let version = firstVersion[one]!; version < firstVersion[one + 1]!; version++) {
+        replaced[version] = current[key[version]!]!
+        current[key[version]!] = version
+      }
+    }
+    this.budget.spend((this.count - start) * 2)
+    return clause
+  }
+
+  private rewind(position: number): void {
+    const { moments, done, current, replaced } = this
+    const { size, firstVersion, key } = this.footprints
+    while (this.count > position) {
+      const node = done[--this.count]!
+      const one = moments.transaction(node)
+      if (one >= size || node !== moments.commit(one)) continue
+      for (let version = firstVersion[one]!; version < firstVersion[one + 1]!; version++)
+        current[key[version]!] = replaced[version]!
+    }
+  }
+
+  private checkWrites(one: number): Clause | undefined {
+    const { firstVersion, key, writer } = this.footprints
+    const { moments, graph } = this
+    for (let version = firstVersion[one]!; version < firstVersion[one + 1]!; version++) {
+      const other = writer[this.current[key[version]!]!]!
+      if (other === NONE) continue
+      const [begin, otherCommit] = [moments.begin(one), moments.commit(other)]
+      if (graph.position[otherCommit]! > graph.position[begin]!)
+        return {
+          literals: this.either(otherCommit, begin, moments.commit(one), moments.begin(other)),
+        }
+    }
+    return undefined
+  }
+
+  private checkReads(one: number): Clause | undefined {
+    const { firstRead, readKey, source } = this.footprints
+    for (let read = firstRead[one]!; read < firstRead[one + 1]!; read++) {
+      const version = source[read]!
+      if (version === this.current[readKey[read]!]) continue
+      const clause = version < 0 ? this.checkCandidates(read, one) : this.checkStale(version, one)
+      if (clause !== undefined) return clause
+    }
+    return undefined
+  }
+
+  private checkCandidates(read: number, reader: number): Clause | undefined {
+    const { candidates, source, readKey, writer } = this.footprints
+    const versions = candidates[~source[read]!]!
+    const current = this.current[readKey[read]!]!
+    const found = versions[binarySearch(0, versions.length, (at) => versions[at]! >= current)]
+    // With partial views, the version that was read decides what else the reader has seen. So it must be chosen.
+    if (found === current && this.view !== 'parallel') return undefined
+    if (this.view === 'committed' && this.hasCommitted(versions, reader)) return undefined
+    const choice = this.findChoice(read)
+    if (choice === undefined) return this.listCandidates(read, reader)
+    const [version, literal] = choice
+    if (version === current) return undefined
+    const begin = this.moments.begin(reader)
+    const commit = writer[version] === NONE ? NONE : this.moments.commit(writer[version]!)
+    const clause =
+      commit !== NONE && this.graph.position[commit]! > this.graph.position[begin]!
+        ? { literals: [this.solver.before(commit, begin)] }
+        : this.checkStale(version, reader)
+    clause?.literals.push(literal ^ 1)
+    return clause
+  }
+
+  private hasCommitted(versions: readonly number[], reader: number): boolean {
+    const { writer } = this.footprints
+    const { position } = this.graph
+    return versions.some(
+      (one) => writer[one] === NONE || position[writer[one]!]! < position[reader]!,
+    )
+  }
+
+  private findChoice(read: number): readonly [version: number, literal: number] | undefined {
+    for (const choice of this.choices.get(read) ?? [])
+      if (this.solver.isTrue(choice[1])) return choice
+    return undefined
+  }
+
+  /** The read saw one of the versions that the given order does not hide from it, probably a near one. */
+  private listCandidates(read: number, reader: number): Clause {
+    const { footprints, moments, graph } = this
+    const { candidates, source, readKey, writer, keys } = footprints
+    const given = this.givenOf[reader] as Given
+    const earlier: number[] = []
+    let version = this.current[readKey[read]!]!
+    for (
+      let left = this.view === 'committed' ? 0 : LOOK_BACK;
+      left > 0 && version >= keys && earlier.length < 4;
+      left--
+    ) {
+      if (precedes(footprints, given, writer[version]!, reader)) earlier.push(writer[version]!)
+      version = this.replaced[version]!
+    }
+    const all = candidates[~source[read]!]!
+    this.budget.spend(all.length * 2)
+    const distance = (one: number): number => {
+      const position = one < keys ? -1 : graph.position[moments.commit(writer[one]!)]!
+      return Math.abs(graph.position[moments.begin(reader)]! - position)
+    }
+    const versions = all
+      .filter((one) => !isHidden(footprints, given, one, reader, earlier))
+      .sort((a, b) => distance(a) - distance(b))
+    const choices = this.choices.get(read) ?? new Map<number, number>()
+    this.choices.set(read, choices)
+    for (const one of versions) if (!choices.has(one)) choices.set(one, this.solver.addVariable())
+    const discussed = all.length <= FEW_CANDIDATES ? all : versions
+    const writers = discussed.filter((one) => one >= keys).map((one) => writer[one]!)
+    return {
+      literals: versions.map((one) => choices.get(one)!),
+      transactions: [reader, ...earlier, ...writers],
+      given,
+    }
+  }
+
+  /** The version is in the store no more. */
+  private checkStale(version: number, reader: number): Clause | undefined {
+    if (this.view === 'committed') return undefined
+    if (this.view === 'parallel') return this.checkVisibility(version, reader)
+    const { moments } = this
+    const { writer, key } = this.footprints
+    const begin = moments.begin(reader)
+    const overwritten = moments.commit(writer[this.current[key[version]!]!]!)
+    if (writer[version] === NONE) return { literals: [this.solver.before(begin, overwritten)] }
+    return {
+      literals: this.either(begin, overwritten, overwritten, moments.commit(writer[version]!)),
+    }
+  }
+
+  /** "a before b" and "c before d". */
+  private either(a: number, b: number, c: number, d: number): number[] {
+    const { position } = this.graph
+    const one = this.solver.before(a, b)
+    const other = this.solver.before(c, d)
+    return position[a]! - position[b]! <= position[c]! - position[d]! ? [one, other] : [other, one]
+  }
+
+  /**
+   * With partial views, a stale read is wrong only if a path of reads and overwrites leads from the next writer to the
+   * reader. Then the two versions, or two on the path, must change places. A transaction is one moment here.
+   */
+  private checkVisibility(version: number, reader: number): Clause | undefined {
+    const { writer, key } = this.footprints
+    const { position } = this.graph
+    let next = this.current[key[version]!]!
+    for (; this.replaced[next] !== version; next = this.replaced[next]!) this.budget.spend(1)
+    const overwriter = writer[next]!
+    const seenBy = new Map<number, Sight | undefined>([[reader, undefined]])
+    for (const one of seenBy.keys()) {
+      if (seenBy.has(overwriter)) break
+      this.budget.spend(50)
+      for (const sight of this.listSights(one, one === reader))
+        if (position[sight.seen]! >= position[overwriter]! && !seenBy.has(sight.seen))
+          seenBy.set(sight.seen, sight)
+    }
+    if (!seenBy.has(overwriter)) return undefined
+    const literals =
+      writer[version] === NONE ? [] : [this.solver.before(overwriter, writer[version]!)]
+    const transactions = [overwriter]
+    for (let sight = seenBy.get(overwriter); sight !== undefined; sight = seenBy.get(sight.by)) {
+      transactions.push(sight.by)
+      if (sight.isOverwrite) literals.push(this.solver.before(sight.by, sight.seen))
+      else if (sight.choice !== undefined) literals.push(sight.choice ^ 1)
+    }
+    return { literals: [...new Set(literals)], transactions }
+  }
+
+  private listSights(by: number, isNext: boolean): Sight[] {
+    const { firstRead, source, firstVersion, key, writer } = this.footprints
+    const { position } = this.graph
+    const sights: Sight[] = []
+    for (let read = firstRead[by]!; read < firstRead[by + 1]!; read++) {
+      const [version, choice] = source[read]! >= 0 ? [source[read]!] : (this.findChoice(read) ?? [])
+      if (version !== undefined) sights.push({ seen: writer[version]!, by, choice })
+    }
+    for (let version = firstVersion[by]!; version < firstVersion[by + 1]!; version++) {
+      const before = isNext ? this.current[key[version]!]! : this.replaced[version]!
+      sights.push({ seen: writer[before]!, by, isOverwrite: true })
+    }
+    return sights.filter(({ seen }) => seen !== NONE && position[seen]! < position[by]!)
+  }
+}
+
+/** One transaction has read or overwritten a version of another. */
+interface Sight {
+  readonly seen: number
+  readonly by: number
+  readonly isOverwrite?: true
+  /** The literal that has chosen the version for the read. */
+  readonly choice?: number | undefined
+}

@@ -1,0 +1,155 @@
+/**
+ * Reads histories of rows, as Elle's `closed-predicate` checker takes them:
+ *
+ * - `["insert", key, value]` and `["delete", key]` are writes;
+ * - `["rp", predicate, {key: value, …}]` reads all rows whose values match: `"true"`, `["=", 2]` or `["mod", 2, 0]`;
+ * - an operation `init` with a map of rows gives the initial state.
+ *
+ * A predicate read becomes a read of each row that it returned, and a scan that stands for the rows that it did not.
+ */
+import { type EventInput, History, INVOKE, NEMESIS } from '../../core/history/history.ts'
+import { TRANSACTION } from '../../core/history/values.ts'
+import { NotInModel, primitive } from '../../core/model.ts'
+
+export interface Scan {
+  /** The number of its transaction, and how many micro-operations of that came before it. */
+  readonly transaction: number
+  readonly step: number
+  /** The predicate in words. */
+  readonly text: string
+  readonly matches: (value: unknown) => boolean
+  /** The keys that it returned, as text. */
+  readonly rows: ReadonlySet<string>
+}
+
+export interface Rows {
+  /** It has only reads and writes. Indexes and times are those of the original. */
+  readonly history: History
+  /** In the order of their transactions and steps. */
+  readonly scans: readonly Scan[]
+  readonly initials: Readonly<Record<string, unknown>> | undefined
+  /** Rows that a scan returned although they do not match. */
+  readonly strays: readonly { readonly index: number; readonly summary: string }[]
+}
+
+const ROW_OPERATIONS: readonly unknown[] = ['rp', 'insert', 'delete']
+
+const isRowStep = (step: unknown): boolean =>
+  Array.isArray(step) && ROW_OPERATIONS.includes(step[0])
+
+/** Whether a history has predicate reads, inserts, deletes or an `init`. O(events) */
+export const hasRowOperations = ({ fs, length, columns: { value, process } }: History): boolean => {
+  if (fs.includes('init') || value.transactions.fs.some((f) => ROW_OPERATIONS.includes(f)))
+    return true
+  for (let at = 0; at < length; at++) {
+    if (value.kind[at] === TRANSACTION || process[at] === NEMESIS) continue
+    const steps = value.at(at)
+    if (Array.isArray(steps) && steps.some(isRowStep)) return true
+  }
+  return false
+}
+
+/** O(micro-operations + rows) @throws NotInModel */
+export const readRows = (history: History): Rows =>
+  hasRowOperations(history)
+    ? new RowReader(history).read()
+    : { history, scans: [], initials: undefined, strays: [] }
+
+const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** The keys of a map are text, so the row 1 and the row "1" are the same. */
+const rowKey = (key: unknown): unknown => (typeof key === 'number' ? String(key) : key)
+
+const parsePredicate = (predicate: unknown, index: number): Pick<Scan, 'text' | 'matches'> => {
+  if (predicate === true || predicate === 'true')
+    return { text: 'all rows', matches: (value) => value !== null }
+  const [operator, first, second] = Array.isArray(predicate) ? (predicate as unknown[]) : []
+  if (operator === '=' && first !== undefined)
+    return {
+      text: `the rows with value ${JSON.stringify(first)}`,
+      matches: (value) => value !== null && primitive(value) === primitive(first),
+    }
+  if (operator === 'mod' && typeof first === 'number' && first !== 0 && typeof second === 'number')
+    return {
+      text: `the rows with value mod ${first} = ${second}`,
+      matches: (value) => typeof value === 'number' && ((value % first) + first) % first === second,
+    }
+  throw new NotInModel(
+    `operation ${index}: predicate ${JSON.stringify(predicate)}: expected "true", ["=", value] or ["mod", divisor, remainder]`,
+  )
+}
+
+class RowReader {
+  private readonly scans: Scan[] = []
+  private readonly strays: Rows['strays'][number][] = []
+  private initials: Rows['initials']
+  private transactions = 0
+
+  constructor(private readonly history: History) {}
+
+  read(): Rows {
+    const { history, scans, strays } = this
+    const { type, process, partner } = history.columns
+    const converted = new Map<number, unknown>()
+    const events = Array.from({ length: history.length }, (_, at): EventInput => {
+      const event = history.event(at)
+      if (process[at] === NEMESIS) return event
+      if (type[at] === INVOKE) converted.set(at, this.convert(at))
+      const value = converted.get(type[at] === INVOKE ? at : partner[at]!)
+      if (event.f !== 'init') return { ...event, value }
+      // As a failed transaction it makes its keys known and has no other effect.
+      return { ...event, f: 'txn', type: type[at] === INVOKE ? 'invoke' : 'fail', value }
+    })
+    return { history: History.from(events), scans, initials: this.initials, strays }
+  }
+
+  private convert(position: number): unknown {
+    const { invoke, completion, outcome } = this.history.operation(position)
+    const { index } = invoke
+    const transaction = this.transactions++
+    const value: unknown = outcome === 'ok' ? completion!.value : invoke.value
+    if (invoke.f === 'init') {
+      if (!isMap(value) || outcome !== 'ok' || this.initials !== undefined)
+        throw new NotInModel(`operation ${index}: expected one successful init, with a map of rows`)
+      this.initials = value
+      return Object.keys(value).map((key) => ['r', key, null])
+    }
+    if (!Array.isArray(value) || !value.every(Array.isArray)) return value
+    const steps: unknown[] = []
+    for (const [f, key, argument] of value as readonly (readonly unknown[])[]) {
+      if (f === 'delete') steps.push(['w', rowKey(key), null])
+      else if (f !== 'rp') steps.push([f === 'insert' ? 'w' : f, rowKey(key), argument])
+      else if (outcome === 'ok') {
+        const predicate = parsePredicate(key, index)
+        const rows = this.readResult(argument, predicate, index)
+        this.scans.push({
+          ...predicate,
+          transaction,
+          step: steps.length,
+          rows: new Set(Object.keys(rows)),
+        })
+        for (const [row, found] of Object.entries(rows)) steps.push(['r', row, found])
+      }
+    }
+    return steps
+  }
+
+  private readResult(
+    rows: unknown,
+    { text, matches }: Pick<Scan, 'text' | 'matches'>,
+    index: number,
+  ): Readonly<Record<string, unknown>> {
+    if (!isMap(rows))
+      throw new NotInModel(
+        `operation ${index}: rows ${JSON.stringify(rows)}: expected a map of keys to values`,
+      )
+    for (const [key, value] of Object.entries(rows))
+      if (!matches(value))
+        this.strays.push({
+          index,
+          summary: `operation ${index} read ${text}, and got ${key} = ${JSON.stringify(value)}, which is not one of them`,
+        })
+    return rows
+  }
+}
