@@ -1,0 +1,224 @@
+/** The search for an order of commits against brute force, on short histories and inside long ones. */
+import { describe, expect, test } from 'vitest'
+import { unlimited, type Verdict } from '../../../core/checker.ts'
+import { History } from '../../../core/history/history.ts'
+import { Meter } from '../../../shared/limits.ts'
+import { type Database, eventsOf, FOUR_CASES, type Step } from '../../../testing/databases.ts'
+import { only } from '../../../testing/histories.ts'
+import { keeps } from '../../../testing/isolation-oracle.ts'
+import { hasRun, type StoreLevel, storeLevels } from '../../../testing/store-oracle.ts'
+import { diceOf } from '../../../testing/stores.ts'
+import { historiesOf } from '../../../testing/transactions.ts'
+import { listAppend } from '../../list-append.ts'
+import { rwRegister } from '../../rw-register.ts'
+import { transactionsOf } from '../columns.ts'
+import { Writers } from '../writers.ts'
+import { Budget } from './budget.ts'
+import { restrict } from './footprints.ts'
+import { levels } from './levels.ts'
+import { type Problem, readProblem } from './read-footprints.ts'
+import { replays } from './replay.ts'
+import { Attempt, type Findings, searchOrder } from './search.ts'
+
+const RUNS = Number(process.env.SCHISM_RUNS ?? 300)
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, seed) => seed)
+const names = Object.keys(storeLevels) as StoreLevel[]
+
+const historyOf = (database: Database): History => History.from(eventsOf(database))
+
+const smallHistory = (seed: number, more: Partial<Database> = {}): History => {
+  const dice = diceOf(~seed)
+  return historyOf({
+    seed,
+    transactions: 3 + dice(6),
+    keys: 1 + dice(3),
+    clients: 2 + dice(3),
+    snapshots: dice(2) === 0,
+    lag: dice(2) * 3,
+    staleReads: dice(4),
+    faults: dice(2) * 15,
+    ...more,
+  })
+}
+
+const meter = new Meter(unlimited)
+const problemOf = (history: History): Problem => {
+  const transactions = transactionsOf(history, 'rw-register', {}, { deletes: true })
+  return readProblem(transactions, 'rw-register', [], new Writers(transactions), meter)
+}
+
+const proofOf = (verdict: Verdict) => (verdict.valid === false ? verdict.anomalies[0] : undefined)
+const isVacuous = (verdict: Verdict): boolean => 'code' in verdict && verdict.code === 'vacuous'
+
+describe('short histories', () => {
+  test.each<[string, Partial<Database>]>([
+    ['repeated values and deletes', { values: 3 }],
+    ['predicate reads', { scans: true }],
+    ['both', { values: 4, scans: true }],
+  ])('with %s get the verdict of brute force, and a proof that holds alone', (_, more) => {
+    const verdicts = seeds(RUNS).map((seed) => {
+      const [history, level] = [smallHistory(seed, more), names[seed % names.length]!]
+      const verdict = rwRegister(level)(history, unlimited)
+      if (!isVacuous(verdict)) expect([seed, verdict.valid]).toEqual([seed, hasRun(history, level)])
+      const ops = proofOf(verdict)?.ops
+      if (ops) expect([seed, hasRun(only(history, ops), level)]).toEqual([seed, false])
+      return verdict.valid
+    })
+    expect(verdicts.filter((valid) => valid === false).length).toBeGreaterThan(RUNS / 10)
+  })
+
+  test.each([
+    ['read-committed', 'read-committed', 'nothing'],
+    ['strong-read-committed', 'read-committed', 'realtime'],
+    ['parallel-snapshot-isolation', 'parallel-snapshot-isolation', 'nothing'],
+    ['prefix', 'prefix', 'nothing'],
+  ] as const)('with repeated values are decided at %s', (level, kind, given) => {
+    for (const seed of seeds(RUNS / 3)) {
+      const history = smallHistory(seed, { values: 3, transactions: 5 })
+      const verdict = rwRegister(level)(history, unlimited)
+      if (isVacuous(verdict)) continue
+      expect([seed, verdict.valid]).toEqual([seed, keeps(history, { kind, given })])
+    }
+  })
+
+  test('get the same verdict if the search prunes first, and a core without an order', () => {
+    for (const seed of seeds(RUNS * 2)) {
+      const name = names[seed % names.length]!
+      const history = smallHistory(seed, seed % 5 === 0 ? { values: 4 } : {})
+      const { footprints, ignored } = problemOf(history)
+      if (ignored.size > 0) continue
+      const level = levels.get(name)!
+      const findings: Findings = { cores: new Map(), steps: 0 }
+      new Attempt(footprints, level, level.given, findings, new Budget(meter, 1e9)).run(true)
+      expect([seed, findings.order !== undefined]).toEqual([seed, hasRun(history, name)])
+      for (const core of findings.cores.values())
+        expect(
+          searchOrder(restrict(footprints, core, level), level, 1e9, meter).order,
+        ).toBeUndefined()
+    }
+  })
+
+  test('have an order that the replay accepts exactly if brute force finds a run', () => {
+    const orders = (events: readonly number[]): number[][] =>
+      events.length === 0
+        ? [[]]
+        : events.flatMap((event) =>
+            orders(events.filter((other) => other !== event)).map((rest) => [event, ...rest]),
+          )
+    const all = orders([0, ~0, 1, ~1, 2, ~2]).map((events) => Int32Array.from(events))
+    for (const seed of seeds(RUNS / 2)) {
+      const name = names[seed % names.length]!
+      const history = smallHistory(seed, { transactions: 3, faults: 0, clients: 2, keys: 2 })
+      if ([...history.operations()].some(({ outcome }) => outcome !== 'ok')) continue
+      const problem = { ...problemOf(history), ignored: new Set<number>() }
+      const isAccepted = all.some((events) => replays(problem, levels.get(name)!, events, meter))
+      expect([seed, isAccepted]).toEqual([seed, hasRun(history, name)])
+    }
+  })
+})
+
+describe('long histories', () => {
+  const long = { seed: 1, transactions: 3000, keys: 30 }
+
+  test.each<[StoreLevel, Partial<Database>]>([
+    ['strict-serializable', {}],
+    ['strict-serializable', { values: 4 }],
+    ['strict-serializable', { scans: true, transactions: 500 }],
+    ['strong-snapshot-isolation', { snapshots: true }],
+    ['strong-session-serializable', { lag: 30 }],
+    ['snapshot-isolation', { snapshots: true, lag: 30 }],
+  ])('of a correct database keep %s: %j', (level, more) => {
+    expect(rwRegister(level)(historyOf({ ...long, ...more }), unlimited).valid).toBe(true)
+  })
+
+  test('get the verdict of a few transactions in their middle', () => {
+    const verdicts = seeds(RUNS / 5).map((seed) => {
+      const level = seed % 2 === 0 ? 'serializable' : 'snapshot-isolation'
+      const drawn = smallHistory(seed, { transactions: 8, keys: 3, staleReads: 4, faults: 0 })
+      const committed = [...drawn.operations()].filter(({ outcome }) => outcome === 'ok')
+      const planted = committed.map(({ completion }) =>
+        (completion!.value as Step[]).map(([f, key, value]): Step => [f, `p${key}`, value]),
+      )
+      const history = historyOf({ ...long, seed, transactions: 500, lag: 10, planted })
+      const { valid } = rwRegister(level)(history, unlimited)
+      expect([seed, valid]).toEqual([seed, hasRun(drawn, level)])
+      return valid
+    })
+    expect(new Set(verdicts)).toEqual(new Set([true, false]))
+  })
+
+  test.each(['serializable', 'snapshot-isolation'])(
+    'that need case distinctions at %s have a proof of just those transactions',
+    (level) => {
+      const proof = proofOf(
+        rwRegister(level)(historyOf({ ...long, planted: FOUR_CASES }), unlimited),
+      )
+      expect(proof?.ops).toHaveLength(8)
+      expect(proof?.reasoning?.filter((line) => line.startsWith('Case'))).toEqual([
+        'Case 1:',
+        'Case 2:',
+      ])
+    },
+  )
+
+  test('are never valid when the limits end the search, and keep a violation once it is known', () => {
+    const history = historyOf({ ...long, transactions: 400, planted: FOUR_CASES })
+    const verdicts = seeds(40).map((polls) => {
+      let left = polls
+      const exceeded = () => (left-- > 0 ? undefined : 'out of time')
+      return rwRegister('serializable')(history, { exceeded }).valid
+    })
+    expect(verdicts.join(' ')).toMatch(/^(unknown )+(false ?)+$/)
+  })
+})
+
+test('a proof says what each step follows from', () => {
+  const skewed = historiesOf('rw-register').concurrent('wx1wy1', 'rx1wy2', 'ry1wx2')
+  expect(proofOf(rwRegister('serializable')(skewed, unlimited))).toMatchObject({
+    type: 'G2-item',
+    reasoning: [
+      '(1) T1 < T3: T3 read y = 1 from T1.',
+      '(2) T2 < T3: T2 read x = 1 from T1 and had not seen T3, which wrote 2 to x, by (1).',
+      '(3) T2 < T1: T3 read y = 1 from T1 although it had seen T2, which wrote 2 to y, by (2).',
+      '(4) T1 < T2: T2 read x = 1 from T1.',
+      '(3), (4) form a cycle: a contradiction.',
+    ],
+  })
+})
+
+test('two appends that nobody read must not overlap under snapshot isolation', () => {
+  const history = historiesOf('list-append').concurrent('ryax1az1', 'rzax2ay1')
+  expect(listAppend('prefix')(history, unlimited).valid).toBe(true)
+  expect(listAppend('snapshot-isolation')(history, unlimited).valid).toBe(false)
+})
+
+describe('a tolerated anomaly', () => {
+  const { concurrent } = historiesOf('rw-register')
+  const check = (tolerate: readonly string[], ...texts: readonly string[]) =>
+    rwRegister('serializable', [], { tolerate })(concurrent(...texts), unlimited)
+  const writeSkew = ['rxwy1', 'rywx1']
+  const readSkew = ['wa1wb1', 'ra1rb']
+
+  test('is no violation, and is noted', () => {
+    expect(check(['G2-item'], ...writeSkew)).toMatchObject({
+      valid: true,
+      notes: ['G2-item is tolerated, and was found once'],
+    })
+    expect(check(['internal'], 'wx1rx').valid).toBe(true)
+  })
+
+  test('hides no other one', () => {
+    expect(check(['G2-item'], ...writeSkew, ...readSkew).valid).toBe(false)
+    expect(check(['internal'], 'wz1rz', ...writeSkew).valid).toBe(false)
+    const planted = historyOf({
+      seed: 1,
+      transactions: 300,
+      keys: 5,
+      snapshots: true,
+      planted: FOUR_CASES,
+    })
+    expect(
+      rwRegister('serializable', [], { tolerate: ['G2-item'] })(planted, unlimited).valid,
+    ).toBe(false)
+  })
+})

@@ -1,0 +1,84 @@
+/** Predicate reads in Elle's form. The first cases follow the tests of `elle.closed-predicate`. */
+import { expect, test } from 'vitest'
+import { unlimited } from '../../core/checker.ts'
+import { type EventInput, History } from '../../core/history/history.ts'
+import { rwRegister } from '../rw-register.ts'
+
+/** All transactions run at once, after an `init`. */
+const check = (level: string, init: object, ...transactions: readonly unknown[]) => {
+  const events = (f: string, values: readonly unknown[]): EventInput[] =>
+    (['invoke', 'ok'] as const).flatMap((type) =>
+      values.map((value, process) => ({ type, process, f, value })),
+    )
+  const history = History.from([...events('init', [init]), ...events('txn', transactions)])
+  return rwRegister(level)(history, unlimited)
+}
+
+const all = (rows: object) => ['rp', 'true', rows]
+
+test.each<[string, string, object, ...unknown[]]>([
+  [
+    'G1c',
+    'each saw the row of the other',
+    {},
+    [['w', 'x', 1], all({ x: 1, y: 2 })],
+    [['w', 'y', 2], all({ x: 1, y: 2 })],
+  ],
+  [
+    'G1c',
+    'each saw the delete of the other',
+    { x: 0, y: 0 },
+    [['delete', 'x'], all({})],
+    [['delete', 'y'], all({})],
+  ],
+  [
+    'G2',
+    'each missed the row of the other',
+    {},
+    [all({}), ['insert', 1, 5]],
+    [all({}), ['insert', 2, 6]],
+  ],
+  [
+    'G-single',
+    'half a delete is visible',
+    { x: 1, y: 1 },
+    [
+      ['delete', 'x'],
+      ['delete', 'y'],
+    ],
+    [all({ x: 1 })],
+  ],
+  [
+    'predicate-read-miss',
+    'a row that always matches is missing',
+    { x: 3 },
+    [['rp', ['mod', 2, 1], {}]],
+  ],
+  [
+    'predicate-read-miss',
+    'an own row is missing',
+    {},
+    [
+      ['insert', 'x', 3],
+      ['rp', ['=', 3], {}],
+    ],
+  ],
+  ['garbage-read', 'a row does not match', { x: 3 }, [['rp', ['=', 4], { x: 3 }]]],
+])('%s: %s', (type, _, init, ...transactions) => {
+  expect(check('serializable', init, ...transactions)).toHaveProperty('anomalies.0.type', type)
+})
+
+test('repeatable read allows a phantom, but no read of a delete that was not committed', () => {
+  const phantom = [[all({}), all({ x: 1 })], [['insert', 'x', 1]]]
+  expect(check('repeatable-read', {}, ...phantom).valid).toBe(true)
+  expect(check('snapshot-isolation', {}, ...phantom).valid).toBe(false)
+  const dirty = ['x', 'y'].map((key) => [['delete', key], all({})])
+  expect(check('repeatable-read', { x: 0, y: 0 }, ...dirty).valid).toBe(false)
+})
+
+test('an unknown predicate is not judged', () => {
+  expect(check('serializable', {}, [['rp', ['<', 3], {}]])).toMatchObject({
+    valid: 'unknown',
+    reason: expect.stringContaining('operation 2: predicate ["<",3]: expected'),
+  })
+})
