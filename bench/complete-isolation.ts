@@ -1,0 +1,115 @@
+/**
+ * Times the complete check of register transactions, valid and with a violation that needs four cases. Each row runs in a
+ * process of its own. Seconds are those of the processor, without reading a file: the first check of a process, and the best of four.
+ *
+ * `npm run bench -- complete-isolation [MOST] [PEER]` (1,000,000). PEER is a module that exports `transactionsOf(events)`
+ * and `decide(transactions, level)`, which returns `{ holds }`. It gets the same histories, up to 100,000 transactions.
+ */
+import { resolve } from 'node:path'
+import { unlimited } from '../checkers/core/checker.ts'
+import { type EventInput, HistoryBuilder } from '../checkers/core/history/history.ts'
+import { type Database, eventsOf, FOUR_CASES, runDatabase } from '../checkers/testing/databases.ts'
+import { rwRegister } from '../checkers/transactions/rw-register.ts'
+import { repeated, runApart, table, timed } from './measure.ts'
+
+interface Row {
+  readonly name: string
+  readonly level: string
+  readonly database: Database
+}
+
+interface Measured {
+  readonly valid: unknown
+  readonly first: number
+  readonly best: number
+  readonly megabytes: number
+}
+
+interface Peer {
+  transactionsOf(events: readonly EventInput[]): unknown
+  decide(transactions: unknown, level: string): { readonly holds: boolean | undefined }
+}
+
+const PEER_MOST = 100_000
+
+const kinds: readonly (readonly [name: string, level: string, Partial<Database>])[] = [
+  ['valid', 'strict-serializable', {}],
+  ['valid', 'strong-snapshot-isolation', { snapshots: true }],
+  ['valid', 'serializable', {}],
+  ['valid', 'snapshot-isolation', { snapshots: true }],
+  ['four cases', 'serializable', { planted: FOUR_CASES }],
+  ['four cases', 'snapshot-isolation', { snapshots: true, planted: FOUR_CASES }],
+  ['reads lag', 'strong-session-serializable', { lag: 20 }],
+]
+
+const rows: readonly Row[] = kinds.flatMap(([name, level, more]) =>
+  [10_000, 100_000, ...(/^(strict|strong-snap)/.test(level) ? [1_000_000] : [])].map(
+    (transactions) => ({
+      name,
+      level,
+      database: { seed: 1, transactions, keys: Math.min(transactions / 100, 1000), ...more },
+    }),
+  ),
+)
+
+const measure = async ({ level, database }: Row, peerPath?: string): Promise<Measured> => {
+  const check =
+    peerPath === undefined
+      ? prepareOwn(level, database)
+      : await preparePeer(level, database, peerPath)
+  const [first, valid] = timed(check)
+  const megabytes = process.resourceUsage().maxRSS / 1e3
+  return { valid, first, best: Math.min(first, ...repeated(3, check)), megabytes }
+}
+
+const prepareOwn = (level: string, database: Database): (() => unknown) => {
+  const builder = new HistoryBuilder()
+  runDatabase(database, (event) => builder.add(event))
+  const history = builder.build()
+  return () => rwRegister(level)(history, unlimited).valid
+}
+
+const preparePeer = async (
+  level: string,
+  database: Database,
+  path: string,
+): Promise<() => unknown> => {
+  const peer: Peer = await import(resolve(path))
+  const transactions = peer.transactionsOf(eventsOf(database))
+  return () => peer.decide(transactions, level).holds
+}
+
+const main = (most: number, peer: string | undefined): void => {
+  const apart = (row: Row, path?: string): Measured =>
+    runApart(import.meta.filename, 'measure', JSON.stringify({ row, path }))
+  const lines = rows
+    .filter(({ database }) => database.transactions <= most)
+    .map((row) => {
+      const { transactions } = row.database
+      const { valid, first, best, megabytes } = apart(row)
+      const other = peer === undefined || transactions > PEER_MOST ? undefined : apart(row, peer)
+      if (other?.valid === !valid) throw new Error(`the peer disagrees on ${JSON.stringify(row)}`)
+      const own = [String(valid), first, best, (best / transactions) * 1e6, Math.round(megabytes)]
+      const compared = other === undefined ? ['', ''] : [other.first / first, other.best / best]
+      return [row.name, row.level, transactions, ...own, ...compared]
+    })
+  const headings = [
+    'history',
+    'level',
+    'transactions',
+    'valid',
+    'first s',
+    'best s',
+    'µs each',
+    'peak MB',
+    'peer ÷ first',
+    'peer ÷ best',
+  ]
+  console.log(table(headings, lines))
+}
+
+const [way, input, peer] = process.argv.slice(2)
+if (way === 'measure') {
+  const { row, path } = JSON.parse(input!) as { readonly row: Row; readonly path?: string }
+  console.log(JSON.stringify(await measure(row, path)))
+} else main(Number(input ?? 1_000_000), peer)
