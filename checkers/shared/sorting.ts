@@ -12,7 +12,8 @@ export interface Buckets {
  */
 export const bucketSort = (bucketOf: Int32Array, count: number): Buckets => {
   const offset = new Int32Array(count + 1)
-  for (const bucket of bucketOf) if (bucket >= 0) offset[bucket + 1]!++
+  for (let item = 0; item < bucketOf.length; item++)
+    if (bucketOf[item]! >= 0) offset[bucketOf[item]! + 1]!++
   for (let bucket = 0; bucket < count; bucket++) offset[bucket + 1]! += offset[bucket]!
   const items = new Int32Array(offset[count]!)
   const next = offset.slice()

@@ -15,7 +15,7 @@ import { versionsOf } from './isolation/append/versions.ts'
 import { isolation, isolationAt, type Search } from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
 
-const search: Search = (transactions, tally, meter) => {
+const find: Search['find'] = (transactions, tally, meter) => {
   const versions = versionsOf(transactions, meter)
   findWrongReads(versions, tally, meter)
   findInternal(versions, tally)
@@ -30,7 +30,7 @@ const search: Search = (transactions, tally, meter) => {
 
 /** The checker at a level of isolation (`shared/isolation-lattice.ts`). */
 export const listAppend = (level: string, choice: IsolationChoice = {}): Checker =>
-  isolation('list-append', search, level, choice)
+  isolation('list-append', { find, knowsVersions: true }, level, choice)
 
 export default {
   summary: 'isolation levels for transactions that append to lists (as Elle)',

@@ -15,8 +15,8 @@ import { provesWrite } from './isolation/register/proof.ts'
 import { findWrongReads } from './isolation/register/reads.ts'
 import { codeOfVersion, type Versions, versionsOf } from './isolation/register/versions.ts'
 
-const search =
-  (chosen: readonly Source[]): Search =>
+const findWith =
+  (chosen: readonly Source[]): Search['find'] =>
   (transactions, tally, meter) => {
     const versions = versionsOf(transactions, meter)
     findWrongReads(versions, tally, meter)
@@ -59,7 +59,13 @@ export const rwRegister = (
   level: string,
   chosen: readonly Source[] = [],
   choice: IsolationChoice = {},
-): Checker => isolation('rw-register', search(chosen), level, choice)
+): Checker =>
+  isolation(
+    'rw-register',
+    { find: findWith(chosen), knowsVersions: chosen.length > 0 },
+    level,
+    choice,
+  )
 
 export default {
   summary: 'isolation levels for transactions that read and write registers (as Elle)',

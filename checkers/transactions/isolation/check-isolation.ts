@@ -33,8 +33,13 @@ import { readRows, type Scan } from './scans.ts'
 import { findWeak, weakLevels } from './weak/find.ts'
 import { Writers } from './writers.ts'
 
-/** Finds the wrong reads and the cycles of a data type, and puts them into the tally. @throws OutOfLimits */
-export type Search = (transactions: Transactions, tally: Tally, meter: Meter) => void
+/** The search for the wrong reads and the cycles of a data type. */
+export interface Search {
+  /** Puts them into the tally. @throws OutOfLimits */
+  readonly find: (transactions: Transactions, tally: Tally, meter: Meter) => void
+  /** Whether it knows the order of versions, and so is worth running where the level is proven already. */
+  readonly knowsVersions: boolean
+}
 
 /** The levels that the search for wrong reads and cycles decides, if values are unique. */
 const CYCLE_LEVELS = ['strong-read-committed', 'cursor-stability']
@@ -42,9 +47,9 @@ const CYCLE_LEVELS = ['strong-read-committed', 'cursor-stability']
 /** A search ignores the reads that show these anomalies. So where the user tolerates them, it still proves the level. */
 const WRONG_READS = ['G1a', 'G1b', 'garbage-read', 'future-read', 'internal']
 
-/** Steps of the search for a level that nobody asked for: for each micro-operation, and at least. */
-const OTHER_LEVEL_STEPS = 2000
-const LEAST_STEPS = 30_000_000
+/** The steps that the levels share which nobody asked for: for each micro-operation, and at least. About a second. */
+const SPARE_STEPS = 2000
+const LEAST_SPARE_STEPS = 60_000_000
 
 /** The checker of a data type at a level of the lattice. */
 export const isolation = (
@@ -88,6 +93,7 @@ class Check {
   /** Why the limits ended the check. */
   private ended: string | undefined
   private hasJudgedReads = false
+  private spareSteps: number
 
   constructor(
     history: History,
@@ -105,17 +111,15 @@ class Check {
     this.scans = rows?.scans ?? []
     for (const { index, summary } of rows?.strays ?? [])
       this.cycles.add('garbage-read', () => ({ summary, ops: [index] }))
+    this.spareSteps = Math.max(LEAST_SPARE_STEPS, this.transactions.owner.length * SPARE_STEPS)
     meter.hold(bytesOf(this.transactions))
   }
 
   run(search: Search): Verdict {
     try {
       this.prepare()
-      this.decider?.decide('strict-serializable', 'linear')
-      this.hasJudgedReads =
-        this.decider?.proven.has('strict-serializable') === true &&
-        this.decider.problem.ignored.size === 0
-      if (!this.hasJudgedReads) this.searchAll(search)
+      if (this.provesQuickly('strict-serializable')) this.hasJudgedReads = true
+      else this.searchAll(search)
     } catch (error) {
       if (!(error instanceof OutOfLimits)) throw error
       this.ended = error.message
@@ -139,13 +143,23 @@ class Check {
     this.decider = new Decider(readProblem(transactions, type, scans, writers, meter), meter)
   }
 
+  /** Whether a search of linear time finds an order that explains every read. */
+  private provesQuickly(level: string): boolean {
+    const { decider } = this
+    decider?.decide(level, 0)
+    return decider?.proven.has(level) === true && decider.problem.ignored.size === 0
+  }
+
   private searchAll(search: Search): void {
     const { transactions, meter, asked } = this
     const held = meter.bytes
-    search(transactions, this.cycles, meter)
-    meter.bytes = held
+    const isReplayed = weakerThan(asked).has('snapshot-isolation')
+    if (search.knowsVersions || !isReplayed || !this.provesQuickly(asked)) {
+      search.find(transactions, this.cycles, meter)
+      meter.bytes = held
+      this.addSearched(CYCLE_LEVELS)
+    }
     this.hasJudgedReads = true
-    this.addSearched(CYCLE_LEVELS)
     const isWeak = weakLevels.has(asked)
     if (isWeak) this.searchWeak()
     this.decide(asked)
@@ -168,7 +182,7 @@ class Check {
   }
 
   private decide(name: string): void {
-    const { decider, asked, choice, transactions } = this
+    const { decider, asked, choice } = this
     if (decider === undefined || this.searched.has(name) || this.broken().has(name)) return
     // The name of an anomaly tells whether it is tolerated.
     if (choice.tolerate !== undefined) this.report()
@@ -176,8 +190,9 @@ class Check {
       impossible(this.types().filter((type) => !this.isTolerated(type))).has(asked) ||
       (choice.tolerate === undefined && decider.isRefuted(asked))
     const isNeeded = !isViolated && this.required().includes(name)
-    const steps = Math.max(LEAST_STEPS, transactions.owner.length * OTHER_LEVEL_STEPS)
-    decider.decide(name, isNeeded ? Number.POSITIVE_INFINITY : steps)
+    const before = decider.steps
+    decider.decide(name, isNeeded ? Number.POSITIVE_INFINITY : this.spareSteps)
+    if (!isNeeded) this.spareSteps = Math.max(0, this.spareSteps - (decider.steps - before))
   }
 
   private report(): void {

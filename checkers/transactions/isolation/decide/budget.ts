@@ -9,7 +9,7 @@ class OutOfSteps extends Error {
 }
 
 export class Budget {
-  private spent = 0
+  spent = 0
   private nextPoll: number
   private bytes = 0
 
@@ -37,9 +37,9 @@ export class Budget {
   }
 
   /** The result of the work, or undefined if the steps ran out. @throws OutOfLimits */
-  run<T>(work: (budget: Budget) => T): T | undefined {
+  run<T>(work: () => T): T | undefined {
     try {
-      return work(this)
+      return work()
     } catch (error) {
       if (error instanceof OutOfSteps) return undefined
       throw error

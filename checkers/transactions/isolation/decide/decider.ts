@@ -12,6 +12,8 @@ import { type Findings, searchOrder } from './search.ts'
 export class Decider {
   /** The levels for which an order was found, and those that they imply. */
   readonly proven = new Set<string>()
+  /** The steps that all searches have taken. */
+  steps = 0
   /** The levels that have no order. */
   private refuted: ReadonlySet<string> = new Set()
   private unreported: Refutation[] = []
@@ -30,7 +32,7 @@ export class Decider {
    * @param steps see `searchOrder`
    * @throws OutOfLimits
    */
-  decide(name: string, steps: number | 'linear'): void {
+  decide(name: string, steps: number): void {
     const declared = levels.get(name)
     if (declared === undefined || this.proven.has(name) || this.refuted.has(name)) return
     if (declared.allowsPhantoms && this.problem.scans.length > 0) {
@@ -39,10 +41,11 @@ export class Decider {
       if (!this.proven.has('read-committed')) return
     }
     const level = this.normalize(declared)
-    const findings: Findings = { cores: new Map() }
+    const findings: Findings = { cores: new Map(), steps: 0 }
     try {
       searchOrder(this.footprintsFor(level), level, steps, this.meter, findings)
     } finally {
+      this.steps += findings.steps
       for (const [given, core] of findings.cores) this.addRefutation({ ...level, given }, core)
     }
     if (findings.order === undefined) return

@@ -38,36 +38,40 @@ export interface Findings {
   order?: { readonly moments: Int32Array; readonly given: Given }
   /** Sets of transactions that have no order, by the given order that they cannot keep. They are not minimal. */
   readonly cores: Map<Given, readonly number[]>
+  /** The steps that all attempts have taken. */
+  steps: number
 }
 
 /**
- * @param steps the most steps of one attempt; `linear` for the first attempt alone
+ * @param steps the most steps after the first attempt, which takes linear time
  * @param findings gets each result at once, so that the end of the time loses none
  * @throws OutOfLimits
  */
 export const searchOrder = (
   footprints: Footprints,
   level: Level,
-  steps: number | 'linear',
+  steps: number,
   meter: Meter,
-  findings: Findings = { cores: new Map() },
+  findings: Findings = { cores: new Map(), steps: 0 },
 ): Findings => {
   const length = footprints.size + footprints.key.length + footprints.source.length
   const isRefuted = (given: Given): boolean =>
     [...findings.cores.keys()].some((refuted) => refuted <= given)
   const attempt = (required: Given, assumed: Given, most: number, prunes: boolean): void => {
     if (findings.order !== undefined || isRefuted(required)) return
-    new Budget(meter, most).run((budget) =>
+    const budget = new Budget(meter, most)
+    budget.run(() =>
       new Attempt(footprints, { ...level, given: required }, assumed, findings, budget).run(prunes),
     )
+    findings.steps += budget.spent
   }
   // Lists leave so little open that assumptions only cost time.
   const strongest = footprints.rank === undefined ? REAL_TIME : level.given
   attempt(level.given, strongest, (length + 1000) * LINEAR_STEPS, false)
-  if (steps === 'linear') return findings
+  if (steps === 0) return findings
   for (const given of [REAL_TIME, SESSION, NO_ORDER] as const) {
     if (given < level.given || given > strongest) continue
-    const most = given === level.given ? steps : Math.min(steps, length * DETOUR_STEPS)
+    const most = given === level.given ? steps / 2 : Math.min(steps / 4, length * DETOUR_STEPS)
     attempt(given, given, most, readsLatest(level.view))
   }
   return findings
@@ -80,7 +84,8 @@ interface Core {
   readonly assumptions: readonly [Set<number>, Set<number>, Set<number>]
 }
 
-class Attempt {
+/** One search from the start, within a budget. */
+export class Attempt {
   private readonly moments: Moments
   private readonly graph: OrderedGraph
   private readonly preferred: Int32Array

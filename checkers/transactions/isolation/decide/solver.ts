@@ -39,7 +39,7 @@ export class Solver {
   private readonly reasons: (Clause | undefined)[] = []
   /** The variable of each pair of moments. */
   private readonly variables = new Map<number, number>()
-  /** By literal: the learned clauses that watch it (Moskewicz et al. 2001). */
+  /** By literal: the clauses that watch it (Moskewicz et al. 2001). */
   private readonly watches = new Map<number, Clause[]>()
   /** The true literals in their order. The first `propagated` ones are in the graph. */
   private readonly trail: number[] = []
@@ -91,6 +91,8 @@ export class Solver {
   enforce(clause: Clause): Clause | undefined {
     const open = clause.literals.filter((literal) => !this.isTrue(literal ^ 1))
     this.budget.spend(20 + clause.literals.length)
+    // Most clauses are satisfied by one guess and never matter again. One that has lost a literal is likely to.
+    if (open.length < clause.literals.length) this.keep(clause)
     if (open.length > 1) this.guesses.push(this.trail.length)
     if (open.length > 0) this.assign(open[0]!, open.length === 1 ? clause : undefined)
     let conflict = open.length === 0 ? clause : this.propagate()
@@ -99,11 +101,9 @@ export class Solver {
       if (this.guesses.length === 0) return this.resolve(conflict, [])
       const learned = this.analyze(conflict)
       this.backjump(this.deepest(learned.literals.slice(1)))
-      if (learned.literals.length > 1) {
-        this.watch(learned.literals[0]!, learned)
-        this.watch(learned.literals[1]!, learned)
-      }
-      this.assign(learned.literals[0]!, learned)
+      const [asserted] = learned.literals
+      this.keep(learned)
+      this.assign(asserted!, learned)
     }
     return undefined
   }
@@ -173,6 +173,18 @@ export class Solver {
     return { literals: [literal ^ 1, ...guessed], edges: path.filter((edge) => label[edge]! < 0) }
   }
 
+  /** Watches the literals that are open, or else those that a backjump frees first. */
+  private keep(clause: Clause): void {
+    const { literals } = clause
+    if (literals.length < 2) return
+    const rank = (literal: number): number =>
+      this.isTrue(literal ^ 1) ? this.depth.items[literal >> 1]! : this.guesses.length + 1
+    literals.sort((a, b) => rank(b) - rank(a))
+    this.budget.hold(BYTES_A_CLAUSE + literals.length * 8)
+    this.watch(literals[0]!, clause)
+    this.watch(literals[1]!, clause)
+  }
+
   private watch(literal: number, clause: Clause): void {
     const watchers = this.watches.get(literal)
     if (watchers === undefined) this.watches.set(literal, [clause])
@@ -204,7 +216,7 @@ export class Solver {
     return undefined
   }
 
-  /** The clause to learn. Its first literal is the only one of the latest guess, and the second is the next deepest. */
+  /** The clause to learn. Its first literal is the only one of the latest guess. */
   private analyze(conflict: Clause): Clause {
     const depth = this.depth.items
     const met = new Set<number>()
@@ -225,8 +237,7 @@ export class Solver {
       while (!met.has(this.trail[at]! >> 1))
       if (--open === 0) break
     }
-    earlier.sort((a, b) => depth[b >> 1]! - depth[a >> 1]!)
-    this.budget.hold(BYTES_A_CLAUSE + (earlier.length + antecedents.length) * 8)
+    this.budget.hold(antecedents.length * 8)
     return { literals: [this.trail[at]! ^ 1, ...earlier], antecedents }
   }
 }

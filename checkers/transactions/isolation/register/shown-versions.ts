@@ -23,15 +23,13 @@ export const shownBy = (versions: Versions): Shown => {
   const { kind, keys, owner, outcome } = transactions
   // Read versions may be writes that no other transaction should see.
   const isShown = new Uint8Array(size)
-  for (const one of version) if (one !== NONE) isShown[one] = 1
+  for (let at = 0; at < version.length; at++) if (version[at] !== NONE) isShown[version[at]!] = 1
   // The initial versions have the largest numbers, and come first.
   const inOrder = (at: number): number => (at < keys ? owner.length + at : at - keys)
-  const { offset: start, items } = bucketSort(
-    Int32Array.from(isShown, (_, at) =>
-      isShown[inOrder(at)] === 1 ? keyOfVersion(versions, inOrder(at)) : NONE,
-    ),
-    keys,
-  )
+  const keyAt = new Int32Array(size).fill(NONE)
+  for (let at = 0; at < size; at++)
+    if (isShown[inOrder(at)] === 1) keyAt[at] = keyOfVersion(versions, inOrder(at))
+  const { offset: start, items } = bucketSort(keyAt, keys)
   const all = items.map(inOrder)
   const place = new Int32Array(size).fill(NONE)
   for (let at = 0; at < all.length; at++) place[all[at]!] = at
