@@ -86,7 +86,7 @@ const doneBy = (operation: Operation): Done => {
   }
 }
 
-/** The operations of one client between an assignment or an error and the next one. */
+/** The operations of one client from an assignment on. An error outside a transaction ends the assignment. */
 interface Reading {
   readonly from: number | undefined
   readonly operations: readonly Done[]
@@ -98,8 +98,10 @@ const readingsOf = (all: readonly Done[]): readonly Reading[] =>
       { from: undefined, operations: [] },
     ]
     for (const one of all.filter(({ invoke }) => invoke.process === process)) {
-      if (one.outcome !== 'ok') readings.push({ from: undefined, operations: [] })
-      else if (one.invoke.f === 'assign')
+      if (one.outcome !== 'ok') {
+        if (readings.at(-1)!.from !== undefined && one.invoke.f !== 'txn')
+          readings.push({ from: undefined, operations: [] })
+      } else if (one.invoke.f === 'assign')
         readings.push({ from: (one.invoke.value as Entry[])[0]![1], operations: [] })
       else readings.at(-1)!.operations.push(one)
     }
@@ -164,20 +166,14 @@ const judgeContents = ({ all, note, seen, offsetOf, messageAt, senderOf }: Facts
     }
 }
 
-const judgePolls = ({ note, offsets, messageAt, pollersOf, readings }: Facts): void => {
+const judgePolls = ({ note, offsets, messageAt, readings }: Facts): void => {
   for (const { from, operations } of readings) {
     let next = from
     for (const { polled } of operations)
       polled.forEach(([offset, message], at) => {
         const prefix = at === 0 ? '' : 'int-'
         if (next !== undefined && offset < next) note(`${prefix}nonmonotonic-poll`, message)
-        const skipped = offsets.find(
-          (other) =>
-            next !== undefined &&
-            other >= next &&
-            other < offset &&
-            pollersOf(messageAt(other)).length > 0,
-        )
+        const skipped = offsets.find((other) => other >= (next ?? offset) && other < offset)
         if (skipped !== undefined) note(`${prefix}poll-skip`, messageAt(skipped))
         next = offset + 1
       })
@@ -194,7 +190,7 @@ const judgeVanished = ({ all, note, offsetOf, pollersOf, readings }: Facts): voi
     for (const { from, operations } of readings) {
       const got = operations.flatMap(({ polled }) => polled.map(([offset]) => offset))
       const offset = offsetOf(message)!
-      const isAhead = (from ?? got[0] ?? Infinity) <= offset && got.every((one) => one < offset)
+      const isAhead = (from ?? Infinity) <= offset && got.every((one) => one < offset)
       const isLater = ({ atEnd, invoke }: Done): boolean =>
         atEnd && pollersOf(message).every(({ completion }) => completion!.index < invoke.index)
       if (isAhead && operations.some(isLater)) note('vanished', message)
@@ -209,7 +205,8 @@ const judgeMissing = ({ all, note, offsetOf, senderOf, pollersOf, readings }: Fa
       const proving = sender.outcome === 'ok' ? [sender] : messagesOf(sender).flatMap(pollersOf)
       const end = Math.min(...proving.map(({ completion }) => completion!.index))
       const passing = readings.filter(({ from, operations }) => {
-        const start = from ?? operations.flatMap(({ polled }) => polled)[0]?.[0]
+        const first = operations.flatMap(({ polled }) => polled)[0]?.[0]
+        const start = all.some(({ invoke }) => invoke.f === 'assign') ? (from ?? first) : 0
         return start !== undefined && (offset === undefined ? start === 0 : start <= offset)
       })
       const isBehind = ([other, value]: Entry): boolean =>
@@ -217,8 +214,8 @@ const judgeMissing = ({ all, note, offsetOf, senderOf, pollersOf, readings }: Fa
       if (passing.some(({ operations }) => operations.some(({ polled }) => polled.some(isBehind))))
         note('lost-write', message)
       else if (
-        passing.some(({ operations }) =>
-          operations.some(({ atEnd, invoke }) => atEnd && invoke.index > end),
+        passing.some(({ from, operations }) =>
+          operations.some(({ atEnd, invoke }) => from !== undefined && atEnd && invoke.index > end),
         )
       )
         note('unseen', message)
@@ -228,9 +225,9 @@ const judgeMissing = ({ all, note, offsetOf, senderOf, pollersOf, readings }: Fa
 const judgeSends = ({ all, note, offsets, offsetOf }: Facts): void => {
   for (const process of new Set(all.map(({ invoke }) => invoke.process))) {
     const sent = all
-      .filter(({ invoke }) => invoke.process === process)
+      .filter(({ invoke, outcome }) => invoke.process === process && outcome !== 'fail')
       .flatMap((one) =>
-        one.sent.map(([, message]) => ({ one, message, offset: offsetOf(message) })),
+        messagesOf(one).map((message) => ({ one, message, offset: offsetOf(message) })),
       )
       .filter(({ offset }) => offset !== undefined)
     sent.slice(1).forEach(({ one, message, offset }, at) => {
@@ -259,12 +256,25 @@ const judgeCycles = ({ all, note, offsets, offsetOf, messageAt, senderOf }: Fact
   senders.slice(1).forEach((sender, at) => {
     add(senders[at], sender)
   })
+  if (hasCycle(operations, before)) note('cycle', 0)
+  before.clear()
+  for (const one of all) {
+    for (const [, message] of one.polled)
+      if ((senderOf(message)?.invoke.index ?? 0) < one.completion!.index)
+        add(senderOf(message), one)
+    for (const other of all)
+      if (one.outcome === 'ok' && one.completion!.index < other.invoke.index) add(one, other)
+  }
+  if (hasCycle(operations, before)) note('cycle', 0)
+}
+
+const hasCycle = (operations: readonly number[], before: Set<string>): boolean => {
   for (const middle of operations)
     for (const from of operations)
       for (const to of operations)
         if (before.has(`${from} ${middle}`) && before.has(`${middle} ${to}`))
           before.add(`${from} ${to}`)
-  if (operations.some((one) => before.has(`${one} ${one}`))) note('cycle', 0)
+  return operations.some((one) => before.has(`${one} ${one}`))
 }
 
 /**

@@ -138,8 +138,8 @@ export type LogSend = readonly [
 ]
 
 /**
- * Invoked with null; completes with the next messages of some partitions, in order. An empty list says that the client had
- * reached the end of the partition; a partition that is absent says nothing.
+ * Invoked with null; completes with the next messages of some partitions, in order. After an `assign`, an empty list says that
+ * the client had reached the end of the partition; a partition that is absent says nothing.
  */
 export type LogPoll = readonly [
   kind: 'poll',

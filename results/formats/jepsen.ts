@@ -16,10 +16,14 @@ export interface Fields {
   node?: unknown
   error?: unknown
   exception?: unknown
+  'seek-to-beginning?'?: unknown
+  'rebalance-log'?: unknown
 }
 
 export const fields: ReadonlySet<string> = new Set([
   ...['index', 'time', 'type', 'process', 'f', 'key', 'value', 'node', 'error', 'exception'],
+  'seek-to-beginning?',
+  'rebalance-log',
 ])
 
 /** A key and a value that are tagged as a pair. */
@@ -39,7 +43,7 @@ export const eventOf = (map: Fields): RawEvent => {
     type,
     process: isPresent(map.process) ? processOf(map.process, type) : undefined,
     f,
-    value: pair === undefined ? (map.value ?? null) : pair[1],
+    value: pair === undefined ? withLogFields(map) : pair[1],
   }
   if (isPresent(index)) event.index = index as number
   if (isPresent(map.time)) event.time = timeOf(map.time)
@@ -48,6 +52,19 @@ export const eventOf = (map: Fields): RawEvent => {
   // An error without a word is one as well: what failed for it was no answer of the system, and is no observation.
   if (error !== undefined) event.error = text(error ?? 'nil')
   return event
+}
+
+/** The value with what Jepsen's Kafka tests say in fields of their own, in the form that the checker `log` reads. */
+const withLogFields = (map: Fields): unknown => {
+  const { value = null, 'rebalance-log': rebalances } = map
+  if (!Array.isArray(value)) return value
+  if (map.f === 'assign' && map['seek-to-beginning?'] === true)
+    return value.map((partition) => [partition, 'beginning'])
+  if (!Array.isArray(rebalances) || !isTransaction(value)) return value
+  const partitions = rebalances.flatMap((one: { readonly keys?: unknown } | null) =>
+    Array.isArray(one?.keys) ? one.keys : [],
+  )
+  return partitions.length === 0 ? value : [...value, ['rebalance', partitions]]
 }
 
 /** Whether a value is a list of micro-operations [f key value]. */

@@ -25,7 +25,8 @@ export const findLostCommits = (
       step()
       if (part.kind !== 'poll' || part.messages.length === 0) return []
       const [offset, value] = part.messages[0]!
-      const offsetOf = (commit: LogOperation) => commit.offsets.get(part.partition) ?? Number.NaN
+      if (offset === undefined) return []
+      const offsetOf = (commit: LogOperation) => Number(commit.offsets.get(part.partition))
       const lastLower = commits
         .filter((one) => offsetOf(one) <= offset && one.start < poll.end)
         .reduce((last, one) => Math.max(last, one.type === OK ? one.end : Infinity), -1)

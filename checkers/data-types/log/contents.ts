@@ -1,7 +1,7 @@
 /** Findings about single messages and about the order in which a process sent them. */
-import { OK } from '../../core/history/history.ts'
+import { FAIL } from '../../core/history/history.ts'
 import type { Finding } from './findings.ts'
-import { isAborted, isAcknowledged, type Message, type Partition } from './partitions.ts'
+import { isAborted, isAcknowledged, type Message, type Partition, proofOf } from './partitions.ts'
 import type { LogOperation } from './records.ts'
 import type { Session } from './sessions.ts'
 
@@ -12,7 +12,7 @@ export const findContradictions = (partition: Partition): readonly Finding[] => 
     findings.push({
       type: 'inconsistent-offsets',
       message: b.message,
-      operations: [a.operation, b.operation],
+      operations: [a, b].flatMap(proofOf),
       why: `offset ${b.offset} also has message ${a.message.value}`,
     })
   for (const message of partition.messages.values()) {
@@ -24,7 +24,7 @@ export const findContradictions = (partition: Partition): readonly Finding[] => 
     if (b !== undefined)
       found(
         'duplicate',
-        [a!.operation, b.operation],
+        [a!, b].flatMap(proofOf),
         `it was sent once and is at offsets ${a!.offset} and ${b.offset}`,
       )
     if (poller === undefined) continue
@@ -42,7 +42,7 @@ export const findOwnReads = (
   partitions: ReadonlyMap<string, Partition>,
 ): readonly Finding[] =>
   operations
-    .filter(({ f }) => f === 'txn')
+    .filter(({ parts }) => parts.some(({ kind }) => kind === 'send'))
     .flatMap((operation) =>
       operation.parts.flatMap((part) =>
         part.kind === 'send'
@@ -67,7 +67,7 @@ export const findMissing = (
 ): readonly Finding[] => {
   const findings: Finding[] = []
   for (const message of partition.messages.values()) {
-    if (!isAcknowledged(message) || message.poller !== undefined) continue
+    if (!isAcknowledged(message) || message.isDelivered) continue
     const missed = (test: (session: Session) => Finding | undefined): Finding | undefined => {
       for (const session of sessions) {
         step()
@@ -84,6 +84,15 @@ export const findMissing = (
   return findings
 }
 
+/** Acknowledged messages that nobody got, as violations. That presumes that clients polled long enough. */
+export const reportUnseen = (messages: readonly Message[]): readonly Finding[] =>
+  messages.map((message) => ({
+    type: 'unseen',
+    message,
+    operations: [message.sender!, message.confirmation!],
+    why: `${describeConfirmation(message)}, and no poll returned it until the history ended`,
+  }))
+
 /** A message that was polled, if a client later reached the end of the partition before it, and no client got it again. */
 export const findVanished = (
   message: Message,
@@ -91,13 +100,13 @@ export const findVanished = (
   step: () => void,
 ): readonly Finding[] => {
   const { lastPoller, offset } = message
-  if (lastPoller === undefined) return []
+  if (lastPoller === undefined || offset === undefined) return []
   step()
   const { began, ended } =
     sessions.find(
       (one) =>
         (one.ended?.start ?? -1) > lastPoller.end &&
-        (one.furthest?.offset ?? -1) < offset! &&
+        (one.furthest?.offset ?? -1) < offset &&
         startsBefore(one, message),
     ) ?? {}
   if (ended === undefined) return []
@@ -116,16 +125,17 @@ const startsBefore = ({ start }: Session, { offset }: Message): boolean =>
 
 const findLost = (message: Message, session: Session): Finding | undefined => {
   const sender = message.sender!
-  const { furthest, latest, began } = session
+  const { furthest, latest, began, start } = session
+  const origin = session.hasOffset || start !== 0 ? `, which began at offset ${start},` : ''
   if (message.offset !== undefined) {
     if (furthest === undefined || furthest.offset <= message.offset) return undefined
     return {
       type: 'lost-write',
       message,
-      operations: [sender, began!, furthest.poll],
+      operations: [sender, ...proofOf(message.sights[0]!), began!, furthest.poll],
       why:
-        `it was acknowledged at offset ${message.offset}, and process ${furthest.poll.process}, which began at offset ` +
-        `${session.start}, got offset ${furthest.offset} and not this one`,
+        `${describeConfirmation(message)}, and process ${furthest.poll.process}${origin} got offset ${furthest.offset}, ` +
+        `but no client got its offset ${message.offset}`,
     }
   }
   const later = latest?.message.sender
@@ -161,8 +171,8 @@ export const findDisorder = (
   const disorder: Finding[] = []
   const mixed: Finding[] = []
   const last = new Map<string, Message>()
-  for (const operation of operations) {
-    if (operation.type !== OK) continue
+  for (const operation of operations.toSorted((a, b) => a.start - b.start)) {
+    if (operation.type === FAIL) continue
     for (const part of operation.parts) {
       if (part.kind !== 'send') continue
       const partition = partitions.get(part.partition)!
@@ -173,7 +183,7 @@ export const findDisorder = (
       last.set(session, message)
       if (before === undefined) continue
       const isInternal = before.sender === operation
-      const sights = [before, message].map((one) => one.sights[0]!.operation)
+      const sights = [before, message].flatMap((one) => proofOf(one.sights[0]!))
       const finding = { message, operations: [before.sender!, operation, ...sights] }
       if (message.offset < before.offset!)
         disorder.push({
@@ -184,11 +194,11 @@ export const findDisorder = (
             `before ${before.offset}`,
         })
       const between = partition.firstBetween(before.offset! + 1, message.offset)
-      if (isInternal && operation.f === 'txn' && between !== undefined)
+      if (isInternal && between !== undefined)
         mixed.push({
           ...finding,
           type: 'int-send-skip',
-          operations: [operation, ...sights, between.operation],
+          operations: [operation, ...sights, ...proofOf(between)],
           why: `message ${between.message.value} is between it and message ${before.value} of the same transaction`,
         })
     }

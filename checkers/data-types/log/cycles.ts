@@ -2,8 +2,9 @@
  * Cycles of transactions (Adya 1999). A transaction comes before another one that polled its messages (`wr`), and before one
  * with a later message in the same partition (`ww`). A cycle of `ww` alone is G0, any other one is G1c. Kafka does not isolate
  * the messages of transactions from each other, so `ww` counts only if that is promised.
+ * G1c-realtime is a cycle of `wr` and of operations that completed before the next one began.
  */
-import { FAIL } from '../../core/history/history.ts'
+import { FAIL, OK } from '../../core/history/history.ts'
 import { cyclesOf } from '../../shared/cycles.ts'
 import { digraph, Edges } from '../../shared/graph.ts'
 import type { Finding } from './findings.ts'
@@ -12,14 +13,33 @@ import type { LogOperation } from './records.ts'
 
 const WW = 1
 const WR = 2
+const REAL_TIME = 4
 const MOST = 10
+
+/** Only an operation that sends and does more can be in a cycle. */
+const isTransaction = ({ parts }: LogOperation): boolean =>
+  parts.length > 1 && parts.some(({ kind }) => kind === 'send')
+
+/** Calls `visit` for each message that an operation polled and that has a sender. */
+const forEachRead = (
+  operations: readonly LogOperation[],
+  partitions: ReadonlyMap<string, Partition>,
+  visit: (sender: LogOperation, poller: LogOperation, message: Message) => void,
+): void => {
+  for (const operation of operations)
+    for (const part of operation.parts)
+      for (const [, value] of part.kind === 'poll' ? part.messages : []) {
+        const message = partitions.get(part.partition)!.message(value)
+        if (message.sender !== undefined) visit(message.sender, operation, message)
+      }
+}
 
 export const findCycles = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
   isIsolated: boolean,
 ): readonly Finding[] => {
-  if (!operations.some(({ f }) => f === 'txn')) return []
+  if (!operations.some(isTransaction)) return []
   const numbers = new Map(operations.map((operation, number) => [operation, number]))
   const edges = new Edges(operations.length)
   /** By edge: a message that proves it. */
@@ -31,12 +51,7 @@ export const findCycles = (
     const edge = `${a} ${b}`
     if (relation === WW || !proofs.has(edge)) proofs.set(edge, { message, relation })
   }
-  for (const operation of operations)
-    for (const part of operation.parts)
-      for (const [, value] of part.kind === 'poll' ? part.messages : []) {
-        const message = partitions.get(part.partition)!.message(value)
-        if (message.sender !== undefined) add(message.sender, operation, message, WR)
-      }
+  forEachRead(operations, partitions, (sender, poller, message) => add(sender, poller, message, WR))
   for (const partition of isIsolated ? partitions.values() : []) {
     const sent = [...partition.first.values()]
       .filter(({ message, offset }) => message.offset === offset)
@@ -46,7 +61,9 @@ export const findCycles = (
       add(sent[at]!.message.sender!, message.sender!, message, WW)
     })
   }
-  return cyclesOf(digraph(edges), MOST).cycles.map((cycle) => {
+  const { cycles } = cyclesOf(digraph(edges), MOST)
+  if (cycles.length === 0) return findRealTimeCycles(operations, partitions)
+  return cycles.map((cycle) => {
     const links = cycle.map((from, at) => proofs.get(`${from} ${cycle[(at + 1) % cycle.length]}`)!)
     const isG0 = links.every(({ relation }) => relation === WW)
     const steps = links.map(
@@ -57,7 +74,53 @@ export const findCycles = (
       type: isG0 ? 'G0' : 'G1c',
       message: links[0]!.message,
       operations: cycle.map((number) => operations[number]!),
-      why: `${cycle.length} transactions each come before the next one, and the last before the first: ${steps.join(', ')}`,
+      why: describeCycle(steps),
     }
   })
 }
+
+/** Each completion is a vertex behind those of the operations, so that real time needs only O(n) edges. */
+const findRealTimeCycles = (
+  operations: readonly LogOperation[],
+  partitions: ReadonlyMap<string, Partition>,
+): readonly Finding[] => {
+  const { length } = operations
+  const numbers = new Map(operations.map((operation, number) => [operation, number]))
+  const completed = operations.filter(({ type }) => type === OK)
+  const edges = new Edges(length + completed.length)
+  completed.forEach((operation, at) => {
+    edges.add(numbers.get(operation)!, length + at, REAL_TIME)
+    if (at > 0) edges.add(length + at - 1, length + at, REAL_TIME)
+  })
+  let before = 0
+  for (const operation of operations.toSorted((a, b) => a.start - b.start)) {
+    while (before < completed.length && completed[before]!.end < operation.start) before++
+    if (before > 0) edges.add(length + before - 1, numbers.get(operation)!, REAL_TIME)
+  }
+  const reads = new Map<string, Message>()
+  forEachRead(operations, partitions, (sender, poller, message) => {
+    // A message that was polled before it was sent is reported as `unexpected`.
+    if (sender.start > poller.end) return
+    const [from, to] = [numbers.get(sender)!, numbers.get(poller)!]
+    edges.add(from, to, WR)
+    reads.set(`${from} ${to}`, message)
+  })
+  return cyclesOf(digraph(edges), MOST).cycles.map((vertices) => {
+    const cycle = vertices.filter((vertex) => vertex < length)
+    const links = cycle.map((from, at) => reads.get(`${from} ${cycle[(at + 1) % cycle.length]}`))
+    const steps = links.map((message) =>
+      message === undefined
+        ? 'the next one began after it'
+        : `the next one polled message ${message.value}`,
+    )
+    return {
+      type: 'G1c-realtime',
+      message: links.find((message) => message !== undefined)!,
+      operations: cycle.map((number) => operations[number]!),
+      why: describeCycle(steps),
+    }
+  })
+}
+
+const describeCycle = (steps: readonly string[]): string =>
+  `${steps.length} transactions each come before the next one, and the last before the first: ${steps.join(', ')}`

@@ -3,7 +3,7 @@
  * The names are those of Jepsen's Kafka tests (jepsen.io/analyses: Redpanda 21.10.1, Bufstream 0.1.0).
  *
  * - `lost-write`: nobody got an acknowledged message, although a client got what is behind it.
- * - `unseen`: nobody got an acknowledged message, although a client reached the end of the log.
+ * - `unseen`: nobody got an acknowledged message, although a client reached the end of the log (sessions.ts).
  * - `vanished`: the same for a message that clients had polled earlier, and never again.
  * - `lost-commit`: a new member of the consumer group got a message before the group's committed offset.
  * - `inconsistent-offsets`: two messages at one offset. `duplicate`: one message at two offsets.
@@ -12,6 +12,7 @@
  * - `int-send-skip`: another message is between those of a transaction; a violation only if transactions are isolated.
  * - `precommitted-read`: a transaction polled what it sent itself. `G1a`: a client got a message whose sending failed.
  * - `G1c`: transactions polled messages of each other. `G0`: their messages are in a contradictory order, if isolated.
+ *   `G1c-realtime`: such a cycle also has a transaction that completed before the next one began.
  * - `unexpected`: a client got a message before it was sent.
  *
  * A message with an unknown outcome may be in the log or not, unless a client got another message of its transaction.
@@ -27,6 +28,7 @@ import {
   findMissing,
   findOwnReads,
   findVanished,
+  reportUnseen,
 } from './contents.ts'
 import { findCycles } from './cycles.ts'
 import { toAnomalies } from './findings.ts'
@@ -41,9 +43,18 @@ const options = {
     choices: ['interleaved', 'isolated'],
     default: 'interleaved',
   },
+  unseen: {
+    type: 'choice',
+    summary: 'verdict for an acknowledged message that no client got or passed',
+    choices: ['unknown', 'violation'],
+    default: 'unknown',
+  },
 } as const
 
-export const logWith = ({ transactions = 'interleaved' }: Chosen<typeof options>): Checker =>
+export const logWith = ({
+  transactions = 'interleaved',
+  unseen = 'unknown',
+}: Chosen<typeof options>): Checker =>
   defineChecker('log', (history, meter) => {
     const step = (): void => meter.step()
     const operations = readOperations(history, meter)
@@ -56,14 +67,19 @@ export const logWith = ({ transactions = 'interleaved' }: Chosen<typeof options>
       findMissing(partition, sessions.get(partition.name) ?? [], step),
     )
     const polled = messages.filter(({ poller }) => poller !== undefined).length
-    const unread = messages.filter((one) => isAcknowledged(one) && one.poller === undefined).length
-    const open = unread - missing.length
+    const passed = new Set(missing.map(({ message }) => message))
+    const open = messages.filter(
+      (one) => isAcknowledged(one) && !one.isDelivered && !passed.has(one),
+    )
+    const vanished = [...partitions.values()].flatMap((partition) => {
+      const ended = (sessions.get(partition.name) ?? []).filter((one) => one.ended !== undefined)
+      return [...partition.messages.values()].flatMap((one) => findVanished(one, ended, step))
+    })
     return makeVerdict(
       toAnomalies(history, [
         ...missing,
-        ...messages.flatMap((one) =>
-          findVanished(one, sessions.get(one.partition.name) ?? [], step),
-        ),
+        ...(unseen === 'violation' ? reportUnseen(open) : []),
+        ...vanished,
         ...findLostCommits(operations, partitions, step),
         ...[...partitions.values()].flatMap(findContradictions),
         ...findOwnReads(operations, partitions),
@@ -73,9 +89,9 @@ export const logWith = ({ transactions = 'interleaved' }: Chosen<typeof options>
         ...(transactions === 'isolated' ? mixed : []),
       ]),
       [
-        open === 0
+        open.length === 0
           ? undefined
-          : `nobody got ${open} acknowledged messages, but no client is known to have passed them`,
+          : `nobody got ${open.length} acknowledged messages, but no client is known to have passed them`,
       ],
       {
         sent: messages.filter(({ sender }) => sender !== undefined).length,

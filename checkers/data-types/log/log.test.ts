@@ -154,14 +154,20 @@ describe('a log keeps its promise', () => {
     const sent = [...send(0, 1, 2, 3), ...poll(2, [1, 1], [2, 2], [3, 3])]
     expect(judge(...sent, ...assign(1, 3), ...poll(1, [3, 3])).valid).toBe(true)
     const error = ['1 invoke poll [["poll", null]]', '1 fail poll [["poll", null]] !timeout']
-    expect(judge(...sent, ...poll(1, [3, 3]), ...error, ...poll(1, [1, 1])).valid).toBe(true)
+    const again = [...assign(1, 3), ...poll(1, [3, 3]), ...error, ...poll(1, [1, 1])]
+    expect(judge(...sent, ...again).valid).toBe(true)
+  })
+
+  test('if the last send of a client never completes', () => {
+    const open = '0 invoke send [["send", 0, 2]]'
+    expect(judge(...send(0, [1, 1]), open, ...poll(1, [1, 1], [2, 2])).valid).toBe(true)
   })
 
   test('if a group divides the partitions anew', () => {
     const text = [...send(0, 1), '1 invoke subscribe [0]', '1 ok subscribe [0]']
     expect(judge(...text, ...poll(1, [1, 1]), ...poll(1, [1, 1])).valid).toBe(true)
     const again = ['poll', { 0: [[1, 1]] }]
-    expect(judge(...text, ...txn(1, again, again)).valid).toBe(true)
+    expect(judge(...text, ...txn(1, again, again, ['rebalance', [0]])).valid).toBe(true)
   })
 
   test.each(
@@ -195,7 +201,7 @@ test('the checker finds what the definitions find', () => {
   fc.assert(
     fc.property(logHistories, (history) => {
       const verdict = logWith({ transactions: 'isolated' })(history, unlimited)
-      const isCycle = ({ type }: Anomaly): boolean => type === 'G0' || type === 'G1c'
+      const isCycle = ({ type }: Anomaly): boolean => /^G(0|1c)/.test(type)
       const types = Object.fromEntries(
         found(verdict)
           .filter((one) => !isCycle(one))
@@ -226,7 +232,7 @@ test('the operations of a proof depart by themselves', () => {
       fc.pre(!anomalies.some(({ type }) => ['duplicate', 'inconsistent-offsets'].includes(type)))
       for (const { type, ops } of anomalies)
         expect(Object.keys(logAnomalies(only(history, ops)))).toContain(
-          type === 'G1c' ? 'cycle' : type,
+          type.startsWith('G1c') ? 'cycle' : type,
         )
     }),
     { numRuns, seed },

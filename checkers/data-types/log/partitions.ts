@@ -16,6 +16,8 @@ export class Message {
   /** The first and the last operation that polled it. */
   poller: LogOperation | undefined
   lastPoller: LogOperation | undefined
+  /** Whether a poll that succeeded returned it. An aborted transaction must get its messages again. */
+  isDelivered = false
   /** The operation that proves it committed: its acknowledged send, or the first poll of any message of its transaction. */
   confirmation: LogOperation | undefined
   /** The first sight at each of its offsets; a correct log has one. */
@@ -38,7 +40,6 @@ export class Partition {
   /** Other messages seen at the same offsets. */
   readonly conflicts: (readonly [Sight, Sight])[] = []
   private all: Float64Array | undefined
-  private polled: Float64Array | undefined
 
   constructor(readonly name: string) {}
 
@@ -61,19 +62,8 @@ export class Partition {
 
   /** What is first seen from one offset up to another one, without it. */
   firstBetween(from: number, to: number): Sight | undefined {
-    this.all ??= sortedOffsets([...this.first.values()])
-    return this.find(this.all, from, to)
-  }
-
-  /** The same, but only of messages that an operation polled. */
-  firstPolledBetween(from: number, to: number): Sight | undefined {
-    this.polled ??= sortedOffsets(
-      [...this.first.values()].filter(({ message }) => message.poller !== undefined),
-    )
-    return this.find(this.polled, from, to)
-  }
-
-  private find(offsets: Float64Array, from: number, to: number): Sight | undefined {
+    this.all ??= Float64Array.from(this.first.keys()).sort()
+    const offsets = this.all
     let low = 0
     let high = offsets.length
     while (low < high) {
@@ -85,9 +75,6 @@ export class Partition {
     return offset !== undefined && offset < to ? this.first.get(offset) : undefined
   }
 }
-
-const sortedOffsets = (sights: readonly Sight[]): Float64Array =>
-  Float64Array.from(sights, ({ offset }) => offset).sort()
 
 /** @throws NotInModel if a message was sent twice, because its copies could not be told apart */
 export const collectPartitions = (
@@ -119,24 +106,38 @@ export const collectPartitions = (
           const message = partition.message(value)
           message.poller ??= operation
           message.lastPoller = operation
-          partition.see(message, offset, operation)
+          message.isDelivered ||= operation.type === OK
+          if (offset !== undefined) partition.see(message, offset, operation)
         }
     }
   for (const operation of operations) confirmMessages(operation, partitions)
   return partitions
 }
 
+/** The sends of one operation are atomic: if a client got one message, all are in the log, at the offsets that they reported. */
 const confirmMessages = (
   sender: LogOperation,
   partitions: ReadonlyMap<string, Partition>,
 ): void => {
-  if (sender.type === FAIL || (sender.type !== OK && sender.f !== 'txn')) return
-  const messages = sender.parts.flatMap((part) =>
-    part.kind === 'send' ? [partitions.get(part.partition)!.message(part.message)] : [],
-  )
-  const pollers = messages.flatMap(({ poller }) => poller ?? []).sort((a, b) => a.end - b.end)
-  for (const message of messages) message.confirmation = sender.type === OK ? sender : pollers[0]
+  if (sender.type === FAIL) return
+  const sends = sender.parts
+    .filter((part) => part.kind === 'send')
+    .map(({ partition, message, offset }) => ({
+      message: partitions.get(partition)!.message(message),
+      offset,
+    }))
+  const pollers = sends.flatMap(({ message }) => message.poller ?? []).sort((a, b) => a.end - b.end)
+  const confirmation = sender.type === OK ? sender : pollers[0]
+  if (confirmation === undefined) return
+  for (const { message, offset } of sends) {
+    message.confirmation = confirmation
+    if (offset !== undefined) message.partition.see(message, offset, sender)
+  }
 }
+
+/** The operations that prove a sight: a send of unknown outcome proves nothing without the poll that confirms it. */
+export const proofOf = ({ operation, message }: Sight): readonly LogOperation[] =>
+  operation === message.sender ? [operation, message.confirmation ?? operation] : [operation]
 
 export const isAcknowledged = ({ confirmation }: Message): boolean => confirmation !== undefined
 

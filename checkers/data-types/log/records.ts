@@ -1,10 +1,12 @@
 /**
  * Reads the calls of a log in the form of Jepsen's Kafka tests: `["send", partition, message]`, which completes with
  * `[offset, message]` if the offset is known, and `["poll"]`, which completes with `{partition: [[offset, message], …]}`.
+ * A completion may add `["rebalance", [partition, …]]`: the consumer group gave or took these partitions meanwhile.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel, type Primitive, primitive } from '../../core/model.ts'
 import { unexpectedOperation } from '../../shared/define-checker.ts'
+import { fieldNames, keyNames } from '../../shared/key-names.ts'
 import type { Meter } from '../../shared/limits.ts'
 
 export interface Sent {
@@ -17,8 +19,11 @@ export interface Sent {
 export interface Polled {
   readonly kind: 'poll'
   readonly partition: string
-  readonly messages: readonly (readonly [offset: number, message: Primitive])[]
+  readonly messages: readonly (readonly [offset: number | undefined, message: Primitive])[]
 }
+
+/** An offset; the beginning of a partition; or undefined for the place where the client is. */
+export type Start = number | 'beginning' | undefined
 
 /** One client operation, in the order of the completions. */
 export interface LogOperation {
@@ -32,7 +37,8 @@ export interface LogOperation {
   /** Sends, and what polls returned, also in a transaction that did not commit. */
   readonly parts: readonly (Sent | Polled)[]
   /** The partitions and offsets of an `assign` or a `commit`. */
-  readonly offsets: ReadonlyMap<string, number | undefined>
+  readonly offsets: ReadonlyMap<string, Start>
+  readonly rebalanced: readonly string[]
 }
 
 const names = ['assign', 'subscribe', 'send', 'poll', 'commit', 'txn', 'crash']
@@ -63,52 +69,90 @@ const readOperation = (history: History, start: number): LogOperation => {
   const end = partner[start]!
   const outcome = end === NONE ? INVOKE : type[end]!
   const name = history.fs[f[start]!]!
-  const list = value.at(outcome === OK ? end : start)
-  const answers = end === NONE ? undefined : value.at(end)
-  const operation = { start, end, process: process[start]!, type: outcome, f: name }
-  const fail = (): never => {
+  const operation: LogOperation = {
+    start,
+    end,
+    process: process[start]!,
+    type: outcome,
+    f: name,
+    parts: [],
+    offsets: new Map(),
+    rebalanced: [],
+  }
+  if (name === 'crash' || name === 'subscribe') return operation
+  const asked = value.at(start)
+  const answered = end === NONE ? undefined : value.at(end)
+  try {
+    if (name === 'assign' || name === 'commit') {
+      const list = readList((outcome === OK ? answered : undefined) ?? asked ?? [])
+      return { ...operation, offsets: new Map(list.map(readStart)) }
+    }
+    const calls = (outcome === OK ? readList(answered) : mergeCalls(asked, answered)).map(readList)
+    const rebalances = calls.filter(([kind]) => kind === 'rebalance')
+    return {
+      ...operation,
+      parts: calls.flatMap(readCall),
+      rebalanced: rebalances.flatMap(([, partitions]) => readList(partitions).map(nameOf)),
+    }
+  } catch (error) {
+    if (!(error instanceof NotInModel)) throw error
+    const shown = JSON.stringify(Array.isArray(answered) ? answered : asked)
     throw new NotInModel(
-      `operation ${history.columns.index[start]}: value ${JSON.stringify(list)}: expected the calls of a log`,
+      `operation ${history.columns.index[start]}: value ${shown}: expected ${error.message}`,
     )
   }
-  if (name === 'crash' || name === 'subscribe')
-    return { ...operation, parts: [], offsets: new Map() }
-  if (!Array.isArray(list)) return fail()
-  if (name === 'assign' || name === 'commit')
-    return { ...operation, parts: [], offsets: new Map(list.map(readStart)) }
-  const parts = list.flatMap((part: unknown, at): readonly (Sent | Polled)[] => {
-    if (!Array.isArray(part)) return fail()
-    if (part[0] === 'send') return [readSend(part)]
-    if (part[0] !== 'poll') return fail()
-    const polled: unknown = Array.isArray(answers) ? answers[at]?.[1] : undefined
-    if (!isMap(polled)) return []
-    const arePairs = (some: unknown) => Array.isArray(some) && some.every(Array.isArray)
-    return Object.values(polled).every(arePairs) ? Object.entries(polled).map(readPoll) : fail()
-  })
-  return { ...operation, parts, offsets: new Map() }
 }
 
-const isMap = (value: unknown): value is object => typeof value === 'object' && value !== null
+const CALLS = 'the calls of a log'
 
-/** `[partition, offset]`, or a partition alone, from an offset that is not known. */
-const readStart = (one: unknown): readonly [string, number | undefined] =>
-  Array.isArray(one) ? [String(one[0]), Number(one[1])] : [String(one), undefined]
+const readList = (value: unknown): readonly unknown[] => {
+  if (Array.isArray(value)) return value
+  throw new NotInModel(CALLS)
+}
 
-const readSend = ([, partition, given]: readonly unknown[]): Sent => {
+/** The calls of an operation that did not succeed. Its completion has the results of some of them, or an error. */
+const mergeCalls = (asked: unknown, answered: unknown): readonly unknown[] => {
+  const results = Array.isArray(answered) && answered.every(Array.isArray) ? answered : []
+  return [...results, ...readList(asked).slice(results.length)]
+}
+
+const readCall = ([kind, first, second]: readonly unknown[]): readonly (Sent | Polled)[] => {
+  if (kind === 'send') return [readSend(first, second)]
+  if (kind === 'rebalance') return []
+  if (kind !== 'poll' || typeof (first ?? {}) !== 'object') throw new NotInModel(CALLS)
+  return Object.entries(first ?? {}).map(readPoll)
+}
+
+/** JSON has only strings as the keys of a poll, so partition 1 is partition "1". */
+const nameOf = (partition: unknown): string =>
+  String(typeof partition === 'object' ? keyNames.of(partition) : partition)
+
+const readOffset = (offset: unknown): number | undefined => {
+  if (offset === null || offset === undefined) return undefined
+  if (typeof offset === 'number') return offset
+  throw new NotInModel('a number as the offset')
+}
+
+/** `[partition, offset]`, `[partition, "beginning"]`, or a partition alone. */
+const readStart = (one: unknown): readonly [string, Start] => {
+  if (!Array.isArray(one)) return [nameOf(one), undefined]
+  return [nameOf(one[0]), one[1] === 'beginning' ? one[1] : readOffset(one[1])]
+}
+
+const readSend = (partition: unknown, given: unknown): Sent => {
   const [offset, message] = Array.isArray(given) ? given : [undefined, given]
   return {
     kind: 'send',
-    partition: String(partition),
+    partition: nameOf(partition),
     message: primitive(message),
-    offset: typeof offset === 'number' ? offset : undefined,
+    offset: readOffset(offset),
   }
 }
 
-const readPoll = ([partition, messages]: readonly [string, unknown]): Polled => ({
+const readPoll = ([field, messages]: readonly [string, unknown]): Polled => ({
   kind: 'poll',
-  partition,
-  messages: (messages as readonly (readonly [number, unknown])[]).map(([offset, message]) => [
-    offset,
-    primitive(message),
-  ]),
+  partition: nameOf(fieldNames.back(field)),
+  messages: readList(messages ?? [])
+    .map(readList)
+    .map(([offset, message]) => [readOffset(offset), primitive(message)]),
 })

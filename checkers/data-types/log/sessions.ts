@@ -1,15 +1,21 @@
 /**
- * Follows each client through the log. From an assignment on, a client must get all messages of a partition in order. That
- * ends with an error, after which it may be another client, and with a subscription, because a group may divide the
- * partitions anew at any time.
+ * Follows each client through the log. A client must get all messages of an assigned partition in order. It keeps its position
+ * through errors and through assignments that name the partition again; an aborted transaction returns to where it began. A
+ * member of a consumer group keeps it only within one operation, because the group may divide the partitions anew.
+ *
+ * schism's clients are assigned offsets, Jepsen's are not. With an offset, an empty list shows the end of the partition, and an
+ * error outside a transaction ends the assignment, because the client may be replaced.
  */
-import { OK } from '../../core/history/history.ts'
+import { INVOKE, OK } from '../../core/history/history.ts'
+import { appendTo } from '../../core/maps.ts'
 import type { Finding } from './findings.ts'
-import type { Message, Partition } from './partitions.ts'
-import type { LogOperation } from './records.ts'
+import { type Message, type Partition, proofOf } from './partitions.ts'
+import type { LogOperation, Polled, Start } from './records.ts'
 
 /** One client on one partition, from its assignment on. */
 export interface Session {
+  /** Whether its assignment named an offset. */
+  readonly hasOffset: boolean
   /** The first offset that it had to get, and the assignment or poll that says so; undefined until it is known. */
   start: number | undefined
   began: LogOperation | undefined
@@ -33,79 +39,124 @@ export const followSessions = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
 ): Followed => {
-  const all = new Map<string, Session[]>()
-  const findings: Finding[] = []
-  /** By process: its sessions by partition, or `group` while it is subscribed. */
-  const current = new Map<number, Map<string, Session> | 'group'>()
-  const begin = (partition: string, assignment?: LogOperation, from?: number): Session => {
-    const session: Session = {
-      start: from,
-      began: from === undefined ? undefined : assignment,
-      next: from,
-      last: assignment,
-      furthest: undefined,
-      latest: undefined,
-      ended: undefined,
+  const follower = new Follower(partitions)
+  for (const operation of operations) follower.follow(operation)
+  // Without offsets, a client begins at the beginning or behind what clients have polled, so together they leave no gap.
+  if (!operations.some(namesOffsets))
+    for (const session of [...follower.sessions.values()].flat())
+      if (session.start !== undefined) session.start = 0
+  return follower
+}
+
+const namesOffsets = ({ offsets }: LogOperation): boolean =>
+  [...offsets.values()].some((start) => typeof start === 'number')
+
+interface Client {
+  readonly isSubscribed: boolean
+  /** By partition. */
+  readonly sessions: Map<string, Session>
+}
+
+class Follower implements Followed {
+  readonly sessions = new Map<string, Session[]>()
+  readonly findings: Finding[] = []
+  /** By process. */
+  private readonly clients = new Map<number, Client>()
+
+  constructor(private readonly partitions: ReadonlyMap<string, Partition>) {}
+
+  follow(operation: LogOperation): void {
+    const { process, type, f } = operation
+    if (type === INVOKE) return
+    const client = this.clients.get(process) ?? { isSubscribed: false, sessions: new Map() }
+    this.clients.set(process, client)
+    if (client.isSubscribed) client.sessions.clear()
+    if (f === 'crash') this.clients.delete(process)
+    else if (type !== OK) this.fail(client, operation)
+    else if (f === 'assign') this.clients.set(process, this.assign(client, operation))
+    else if (f === 'subscribe')
+      this.clients.set(process, { isSubscribed: true, sessions: new Map() })
+    else this.poll(operation, (name) => this.sessionOf(client, name))
+    for (const name of operation.rebalanced) client.sessions.delete(name)
+  }
+
+  private assign(before: Client, assignment: LogOperation): Client {
+    const sessions = new Map<string, Session>()
+    for (const [name, start] of assignment.offsets) {
+      const session =
+        start === undefined
+          ? this.sessionOf(before, name)
+          : this.register(name, createSession(assignment, start))
+      sessions.set(name, session)
     }
-    const others = all.get(partition)
-    if (others === undefined) all.set(partition, [session])
-    else others.push(session)
+    return { isSubscribed: false, sessions }
+  }
+
+  /** The polls of an operation that did not succeed must be right too, but they move only copies of the sessions. */
+  private fail({ sessions }: Client, operation: LogOperation): void {
+    const copies = new Map<string, Session>()
+    this.poll(operation, (name) => {
+      const copy = copies.get(name) ?? { ...(sessions.get(name) ?? createSession()) }
+      copies.set(name, copy)
+      return copy
+    })
+    if (operation.f === 'txn') return
+    for (const [name, { hasOffset }] of sessions) if (hasOffset) sessions.delete(name)
+  }
+
+  private poll(operation: LogOperation, sessionOf: (name: string) => Session): void {
+    for (const part of operation.parts) {
+      if (part.kind !== 'poll') continue
+      const { partition: name, messages } = part
+      const findings = advance(sessionOf(name), this.partitions.get(name)!, messages, operation)
+      if (operation.rebalanced.includes(name)) continue
+      for (const finding of findings) this.findings.push(finding)
+    }
+  }
+
+  private sessionOf({ sessions }: Client, name: string): Session {
+    const session = sessions.get(name) ?? this.register(name, createSession())
+    sessions.set(name, session)
     return session
   }
-  for (const operation of operations) {
-    const { process, type, f, offsets } = operation
-    if (type !== OK || f === 'crash') current.delete(process)
-    else if (f === 'subscribe') current.set(process, 'group')
-    else if (f === 'assign')
-      current.set(
-        process,
-        new Map([...offsets].map(([name, from]) => [name, begin(name, operation, from)])),
-      )
-    else {
-      const own = current.get(process) ?? new Map<string, Session>()
-      current.set(process, own)
-      for (const part of operation.parts) {
-        if (part.kind !== 'poll') continue
-        const { partition: name, messages: polled } = part
-        const session = own === 'group' ? begin(name) : (own.get(name) ?? begin(name))
-        if (own !== 'group') own.set(name, session)
-        findings.push(...advance(session, partitions.get(name)!, polled, operation))
-      }
-    }
+
+  private register(name: string, session: Session): Session {
+    appendTo(this.sessions, name, session)
+    return session
   }
-  return { sessions: all, findings }
+}
+
+const createSession = (assignment?: LogOperation, start?: Start): Session => {
+  const from = start === 'beginning' ? 0 : start
+  return {
+    hasOffset: typeof start === 'number',
+    start: from,
+    began: assignment,
+    next: from,
+    last: assignment,
+    furthest: undefined,
+    latest: undefined,
+    ended: undefined,
+  }
 }
 
 const advance = (
   session: Session,
   partition: Partition,
-  polled: readonly (readonly [number, unknown])[],
+  polled: Polled['messages'],
   poll: LogOperation,
 ): readonly Finding[] => {
   const findings: Finding[] = []
-  if (polled.length === 0) session.ended = poll
-  polled.forEach(([offset, value]) => {
-    const { next, last } = session
-    const prefix = last === poll ? 'int-' : ''
-    const found = (type: string, message: Message, why: string): void => {
-      const operations = [last!, message.poller!, poll]
-      findings.push({ type: `${prefix}${type}`, message, operations, why })
+  if (polled.length === 0 && session.hasOffset) session.ended = poll
+  for (const [given, value] of polled) {
+    const message = partition.message(value)
+    const offset = given ?? message.offset
+    if (offset === undefined) {
+      session.next = undefined
+      continue
     }
-    const message = partition.message(value as never)
-    if (next !== undefined && offset < next)
-      found(
-        'nonmonotonic-poll',
-        message,
-        `process ${poll.process} got offset ${offset} and should have continued at ${next}`,
-      )
-    const skipped = next === undefined ? undefined : partition.firstPolledBetween(next, offset)
-    if (skipped !== undefined)
-      found(
-        'poll-skip',
-        skipped.message,
-        `process ${poll.process} should have continued at offset ${next}, got ${offset}, and missed what ` +
-          `another poll found at ${skipped.offset}`,
-      )
+    const jump = findJump(session, message, offset, poll)
+    if (jump !== undefined) findings.push(jump)
     session.start ??= offset
     session.began ??= poll
     session.next = offset + 1
@@ -114,6 +165,32 @@ const advance = (
       session.furthest = { offset, poll }
     const sent = message.sender?.start ?? -1
     if (sent > (session.latest?.message.sender?.start ?? -1)) session.latest = { message, poll }
-  })
+  }
   return findings
+}
+
+/** A message that is not the next one of its session. */
+const findJump = (
+  { next, last }: Session,
+  message: Message,
+  offset: number,
+  poll: LogOperation,
+): Finding | undefined => {
+  if (next === undefined || next === offset) return undefined
+  const prefix = last === poll ? 'int-' : ''
+  if (offset < next)
+    return {
+      type: `${prefix}nonmonotonic-poll`,
+      message,
+      operations: [last!, message.poller!, poll],
+      why: `process ${poll.process} got offset ${offset} and should have continued at ${next}`,
+    }
+  const skipped = message.partition.firstBetween(next, offset)
+  if (skipped === undefined) return undefined
+  return {
+    type: `${prefix}poll-skip`,
+    message: skipped.message,
+    operations: [last!, ...proofOf(skipped), poll],
+    why: `process ${poll.process} should have continued at offset ${next}, got ${offset}, and missed offset ${skipped.offset}`,
+  }
 }
