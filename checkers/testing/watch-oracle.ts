@@ -47,6 +47,11 @@ export const watchViolations = (history: History): ReadonlySet<string> => {
   for (const call of calls) {
     for (const type of misplaced(call)) found.add(type)
     const { from, operation } = call
+    const reached = from > call.start ? [from - 1] : []
+    for (const [revision, changes] of call.notices) {
+      find('nonmonotonic-progress', changes === undefined && reached.some((one) => one > revision))
+      reached.push(revision)
+    }
     const has = (revision: number, change: Change): boolean =>
       reportsOf(call).some(
         (one) => one.revision === revision && one.changes.some((other) => isSame(other, change)),

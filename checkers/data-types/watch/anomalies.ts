@@ -31,6 +31,7 @@ export class WatchFormatter {
         duplicated: 'twice',
         'split-transaction': 'in two messages, each with a part of its changes',
         'after-progress': `after the notice that all changes up to revision ${other} had been reported`,
+        'nonmonotonic-progress': `as a progress notice, although the watch had reached revision ${other}`,
       }[type]
       const text = `${pluralize(all.length, 'report')} ${headings[type]}: ${this.watcher(call)} got revision ${revision} ${why}`
       return makeAnomaly(this.history, type, text, [call.start])
@@ -114,4 +115,5 @@ const headings: Readonly<Record<Misplaced['type'], string>> = {
   duplicated: 'repeated',
   'split-transaction': 'of a part of a transaction',
   'after-progress': 'after a progress notice',
+  'nonmonotonic-progress': 'of progress that went back',
 }

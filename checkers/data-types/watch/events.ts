@@ -64,6 +64,8 @@ export const readEvents = (history: History, meter: Meter): Events => {
   const reads: { readonly start: number; readonly revision: number }[] = []
   const writes: Source[] = []
   const attempts = new Map<string, Attempt[]>()
+  /** By process: the first revision of its watch. */
+  const firsts = new Map<number, number>()
   for (let start = 0; start < history.length; start++) {
     meter.step()
     if (process[start] === NEMESIS || type[start] !== INVOKE) continue
@@ -85,7 +87,8 @@ export const readEvents = (history: History, meter: Meter): Events => {
         break
       case 'watch':
         if (outcome === OK) {
-          const call = readWatch(value.at(start), result, start, end)
+          const call = readWatch(value.at(start), result, start, end, firsts.get(process[start]!))
+          firsts.set(process[start]!, call.first)
           watches.push(call)
           meter.hold(call.notices.length * 150)
         }
@@ -109,10 +112,18 @@ const changesIn = (value: unknown): readonly Change[] => {
 const isList = (changes: unknown): changes is readonly Change[] =>
   Array.isArray(changes) && changes.every((change) => Array.isArray(change))
 
-const readWatch = (asked: unknown, told: unknown, start: number, end: number): WatchCall => {
+/** @param begun the first revision of the process's previous call, for a call that continues it and does not say so */
+const readWatch = (
+  asked: unknown,
+  told: unknown,
+  start: number,
+  end: number,
+  begun: number | undefined,
+): WatchCall => {
+  const continues = (asked as { readonly from?: unknown } | null)?.from === undefined
   const {
     from,
-    start: first = from,
+    start: first = (continues ? begun : undefined) ?? from,
     notices,
     compacted,
   } = (told ?? {}) as {
@@ -132,7 +143,7 @@ const readWatch = (asked: unknown, told: unknown, start: number, end: number): W
   return {
     ...{ start, end, from, first, notices: list },
     to: list.reduce((most, { revision }) => Math.max(most, revision), from - 1),
-    continues: (asked as { readonly from?: unknown } | null)?.from === undefined,
+    continues,
     isCompacted: compacted !== undefined,
   }
 }

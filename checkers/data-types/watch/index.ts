@@ -6,7 +6,8 @@
  * - Resumable: a watch from a revision reports nothing before it (`before-start`) and everything from there on.
  * - Reliable: no change between the first and the last revision is missing (`missing`). The log of changes is known only
  *   in part: from acknowledged writes and from the reports of other watches. Two watches that differ are proof enough.
- * - Bookmarkable: after the notice "all up to revision N" no change up to N follows (`after-progress`).
+ * - Bookmarkable: after the notice "all up to revision N" no change up to N follows (`after-progress`), and no notice names a
+ *   revision before one that the watch has reported (`nonmonotonic-progress`).
  *
  * Besides, every reported change was written by a client (`phantom`), at that revision and with the same other values (`altered`).
  * A linearizable read that begins after a report is

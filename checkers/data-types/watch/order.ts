@@ -1,4 +1,4 @@
-/** What one call of a watch proves by itself: reports out of order, twice, too early, or after a progress notice. */
+/** What one call of a watch proves by itself: reports out of order, twice, too early, after a progress notice, or a notice that goes back. */
 import type { Meter } from '../../shared/limits.ts'
 import { nameOf, type WatchCall } from './events.ts'
 
@@ -8,6 +8,7 @@ export type OrderAnomaly =
   | 'duplicated'
   | 'split-transaction'
   | 'after-progress'
+  | 'nonmonotonic-progress'
 
 /** A report that must not be where it is. */
 export interface Misplaced {
@@ -23,14 +24,18 @@ export const findMisplaced = (call: WatchCall, meter: Meter): readonly Misplaced
   const reported = new Map<number, Set<string>>()
   let newest = Number.NEGATIVE_INFINITY
   let progress = Number.NEGATIVE_INFINITY
+  // What earlier calls reached. Until a watch has reported something, its server may be behind the requested revision.
+  const earlier = call.from > call.first ? call.from - 1 : Number.NEGATIVE_INFINITY
   for (const { revision, changes } of call.notices) {
     meter.step()
-    if (changes === undefined) {
-      progress = Math.max(progress, revision)
-      continue
-    }
     const add = (type: OrderAnomaly, other: number): void => {
       found.push({ type, call, revision, other })
+    }
+    if (changes === undefined) {
+      const reached = Math.max(earlier, progress, newest)
+      if (revision < reached) add('nonmonotonic-progress', reached)
+      progress = Math.max(progress, revision)
+      continue
     }
     if (revision < call.first) add('before-start', call.first)
     else if (revision < call.from) add('out-of-order', call.from)

@@ -97,6 +97,17 @@ describe('a watch', () => {
     expect(found(verdict)).toMatchObject([{ type }])
   })
 
+  test('may repeat a progress notice, but must not go back with one', () => {
+    const back = ['nonmonotonic-progress']
+    expect(typesOf(...writes, open(0, 1, ...log, [4], [4]), go(0, 5, [4]))).toEqual([])
+    expect(typesOf(...writes, open(0, 1, ...log), open(1, 90, [4]))).toEqual([])
+    expect(typesOf(...writes, open(0, 1, ...log, [3]))).toEqual(back)
+    expect(typesOf(...writes, open(0, 1, ...log, [9], [8]))).toEqual(back)
+    expect(typesOf(...writes, open(0, 1, ...log), go(0, 5, [3]))).toEqual(back)
+    const withoutStart = { ...go(0, 5), result: { from: 5, notices: [[3]] } }
+    expect(typesOf(...writes, open(0, 1, ...log), withoutStart)).toEqual(back)
+  })
+
   test('of a future revision does not show that the last write was reported', () => {
     expect(judge({}, ...writes, open(0, 1, log[0]!), open(1, 40_000)).valid).toBe('unknown')
   })
