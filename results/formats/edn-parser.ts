@@ -8,7 +8,7 @@ import { canonical } from '../../checkers/core/model.ts'
 import { fieldNames } from '../../checkers/shared/key-names.ts'
 import { makeConvertible } from './convertible.ts'
 import { parseNumber } from './edn-numbers.ts'
-import { characters, escapes, words } from './edn-words.ts'
+import { characters, escapes, isSymbol, words } from './edn-words.ts'
 import { excerpt } from './format.ts'
 import type { FormatError } from './format-error.ts'
 import { byte, EXACT, TextCache } from './scan.ts'
@@ -32,6 +32,7 @@ const CARET = byte('^')
 const APOSTROPHE = byte("'")
 const SEMICOLON = byte(';')
 const BACKSLASH = byte('\\')
+const EXCLAMATION = byte('!')
 const UNDERSCORE = byte('_')
 const OPEN_MAP = byte('{')
 const CLOSE_MAP = byte('}')
@@ -47,7 +48,9 @@ const table = (characters: string): Uint8Array => {
 }
 const space = table(' \t\n\r\f\v,')
 /** What ends a number or a name; a zero stands behind the last byte. */
-const delimiter = table(' \t\n\r\f\v,"()[]{};\u0000')
+const delimiter = table(' \t\n\r\f\v,"()[]{};^\\\u0000')
+/** A hash also ends a number, but not a name. */
+const numberDelimiter = delimiter.map((ends, one) => (one === HASH ? 1 : ends))
 const digit = table('0123456789')
 
 export class EdnParser {
@@ -77,22 +80,18 @@ export class EdnParser {
   }
 
   /**
-   * Goes to the map of an event, over a tag before it.
-   * @returns false when there was only a discarded form
+   * Goes over one thing that may stand before an event or before the whole history.
+   * @returns whether it belongs to the next form: true for a tag, metadata and a quotation mark
    */
-  enterEvent(): boolean {
-    if (this.bytes[this.at] === HASH && this.followingByte() === UNDERSCORE) {
-      this.at += 2
-      this.skipValue()
-      return false
-    }
+  skipPrefix(): boolean {
     const start = this.at
-    for (let first = this.nextByte(); first !== OPEN_MAP; first = this.nextByte()) {
-      this.enter()
-      if (first === CARET) this.meta()
-      else if (first !== HASH || this.tag() === '') throw this.unexpected(start, 'a map')
-    }
-    this.at++
+    const first = this.bytes[start]
+    const second = first === HASH ? this.followingByte() : undefined
+    if (this.skipIgnored()) return false
+    if (second === CARET) this.at++
+    if (first === APOSTROPHE) this.at++
+    else if (first === CARET || second === CARET) this.meta()
+    else if (this.tag() === '') throw this.unexpected(start, 'a map')
     return true
   }
 
@@ -155,6 +154,9 @@ export class EdnParser {
         return this.character()
       case CARET:
         return this.valueBehindMeta()
+      case APOSTROPHE:
+        this.at++
+        return this.lenientValue()
       case MINUS:
       case PLUS:
         if (digit[this.followingByte()!] === 1) return this.number()
@@ -170,16 +172,25 @@ export class EdnParser {
       if (space[one] === 1) {
         if (one === NEWLINE) this.lines = true
         this.at++
-      } else if (one === SEMICOLON) {
-        const newline = bytes.indexOf(NEWLINE, this.at)
-        if (newline < 0 || newline >= this.end) throw INCOMPLETE
-        this.at = newline
-      } else if (one === HASH && this.followingByte() === UNDERSCORE) {
-        this.at += 2
-        this.skipValue()
       } else if (one === 0 && this.at >= this.end) throw INCOMPLETE
-      else return one
+      else if ((one !== SEMICOLON && one !== HASH) || !this.skipIgnored()) return one
     }
+  }
+
+  /** Goes over a comment or a discarded form; false if there is none. */
+  private skipIgnored(): boolean {
+    const first = this.bytes[this.at]
+    const second = first === HASH ? this.followingByte() : undefined
+    if (second === UNDERSCORE) {
+      this.at += 2
+      this.skipValue()
+      return true
+    }
+    if (first !== SEMICOLON && second !== EXCLAMATION) return false
+    const newline = this.bytes.indexOf(NEWLINE, this.at)
+    if (newline < 0 || newline >= this.end) throw INCOMPLETE
+    this.at = newline
+    return true
   }
 
   private followingByte(): number | undefined {
@@ -228,6 +239,9 @@ export class EdnParser {
       case OPEN_MAP:
         this.at++
         return sortElements(this.list(CLOSE_MAP))
+      case OPEN_LIST:
+        this.at++
+        return { '#fn': this.lenientValue() }
       case QUOTE:
         this.at++
         return this.pattern()
@@ -276,10 +290,10 @@ export class EdnParser {
   }
 
   /** What stands until the next delimiter. */
-  private token(): string {
+  private token(ends = delimiter): string {
     const { bytes, at: from } = this
     let at = from
-    while (delimiter[bytes[at]!] === 0) at++
+    while (ends[bytes[at]!] === 0) at++
     if (at >= this.end) throw INCOMPLETE
     this.at = at
     return this.names.of(bytes, from, at)
@@ -290,8 +304,7 @@ export class EdnParser {
     const word = this.token()
     const value = words.get(word)
     if (value !== undefined) return value
-    // A name with a package or namespace is meant; another one may be a slip such as `nul`.
-    if (word !== '' && (this.lenient > 0 || /\w[./]\w/.test(word))) return word
+    if (word !== '' && (this.lenient > 0 || isSymbol(word))) return word
     throw this.unexpected(start, 'a value')
   }
 
@@ -307,7 +320,7 @@ export class EdnParser {
       this.at = at
       return negative ? 0 - number : number
     }
-    const found = parseNumber(this.token())
+    const found = parseNumber(this.token(numberDelimiter))
     if (found === undefined) throw this.unexpected(start, 'a number')
     return found
   }

@@ -10,6 +10,12 @@ export const words = new Map<string, unknown>([
   ['-Infinity', '##-Inf'],
 ])
 
+const SYMBOL = /^[\p{L}*+!_?$%&=<>/.-][\p{L}\p{N}*+!_?$%&=<>/.:#'-]*$/u
+/** Other languages' words for nil, true and false. Read as symbols, they would cause false violations. */
+const SLIP = /^(?:nil|null?|none|undefined|true|false)$/i
+
+export const isSymbol = (word: string): boolean => SYMBOL.test(word) && !SLIP.test(word)
+
 export const characters = new Map([
   ['newline', '\n'],
   ['space', ' '],

@@ -34,6 +34,14 @@ describe("Jepsen's EDN", () => {
     ['pretty-printed maps', register.join('\n').replaceAll(', ', ',\n  ')],
     ['comments', register.join('\n; the value is 3 { [\n')],
     ['comments within', register.join('\n').replaceAll(', :value', ' ;"\n #_ #_ (1) 2 :value')],
+    [
+      'a vector between discarded forms',
+      `#_ {:a 1} #_[2]\n[#_ 3 ${register.join('\n')} #_ 4] #_ [5]\n`,
+    ],
+    ['a vector that begins with a discarded form', `[#_ "a" ${register.join('\n')}]`],
+    ['maps that begin with a discarded form', register.join('\n').replaceAll('{', '{#_ :a ')],
+    ['a vector with metadata and a tag', `^{:a 1} #^:b #my-app/history [${register.join('\n')}]`],
+    ['a quoted list', `#!/usr/bin/env bb\n'(${register.join('\n')})`],
     ['line ends of Windows', register.join('\r\n')],
     ['a mark of byte order', `\ufeff${register.join('\n')}`],
   ])('is read as %s', (_, text) => {
@@ -60,6 +68,8 @@ describe("Jepsen's EDN", () => {
       '"a\\n\\"\\u00e9 é"': 'a\n"é é',
       '\\a': 'a',
       '[\\newline \\( \\" \\u0041]': ['\n', '(', '"', 'A'],
+      '[\\a\\b 1#_2 :c^:d e]': ['a', 'b', 1, 'c', 'e'],
+      "[n1 + <=> 'x #_ #(inc %) é]": ['n1', '+', '<=>', 'x', 'é'],
       '-7': -7,
       '+7': 7,
       '-0': 0,
@@ -105,6 +115,20 @@ describe("Jepsen's EDN", () => {
       const [event] = events(`{:type :invoke, :process 0, :f :write, :value ${text}}\n`)
       expect(event!.value, text).toEqual(value)
     }
+  })
+
+  test("puts the fields of Jepsen's Kafka tests into the values", () => {
+    const { history, notes } = read(
+      `{:type :invoke, :process 0, :f :assign, :value (1 2 3), :seek-to-beginning? true}
+       {:type :invoke, :process 1, :f :poll, :value [[:poll]]}
+       {:type :ok, :process 1, :f :poll, :value [[:poll {}]], :rebalance-log [{:keys [2]}]}`,
+    )
+    expect(history.event(0).value).toEqual([1, 2, 3].map((key) => [key, 'beginning']))
+    expect(history.event(2).value).toEqual([
+      ['poll', {}],
+      ['rebalance', [2]],
+    ])
+    expect(notes).toEqual([])
   })
 
   test('tells numbers apart that a double cannot', () => {
@@ -254,6 +278,7 @@ describe('refused with file, line and column is', () => {
       `[${whole}] {}`,
       `1:53: found "{}": expected the end of the file`,
     ],
+    ['a tag without an event', `[${whole} #a]`, '1:54: found "]": expected a map'],
     ['a tag without a value', '{:type #a}', '1:10: found "}": expected a value'],
     ['an escape that Clojure does not know', '{:type "\\q"}', '1:8: found'],
     [

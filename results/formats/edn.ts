@@ -14,16 +14,14 @@ export const edn: Format = {
   summary: "Jepsen's history.edn: maps {:type :invoke, :process 0, :f :read, …}",
   jepsen: true,
   recognises: (head) =>
-    /^[\s,]*(?:[#^]|[[(]?[\s,]*(?:[#^][\w./]*[\s,]*)?\{[\s,]*(?::|$))/.test(
-      head.replaceAll(/;[^\n]*/g, ''),
-    ),
+    /^[\s,]*(?:[[(][\s,]*)?(?:[#^']|\{[\s,]*(?:[:#^]|$))/.test(head.replaceAll(/;[^\n]*/g, '')),
   read: (source, sink) => new Reader(source, sink).read(),
 }
 
 const NEWLINE = 10
 const SEMICOLON = byte(';')
-const HASH = byte('#')
-const CARET = byte('^')
+/** What begins a discarded form, a tag, metadata or a quotation. */
+const prefixes = new Set([byte('#'), byte('^'), byte("'")])
 const OPEN_MAP = byte('{')
 const brackets = new Map([
   [byte('['), byte(']')],
@@ -36,6 +34,8 @@ class Reader {
   private state: 'before' | 'bare' | 'within' | 'behind' = 'before'
   /** What closes the vector or list. */
   private close: number | undefined
+  /** Whether a tag, metadata or a quotation mark waits for its form. */
+  private isPrefixed = false
 
   constructor(
     private readonly source: Source,
@@ -46,21 +46,27 @@ class Reader {
     const { source } = this
     for (let first = this.next(); first !== undefined; first = this.next()) {
       const close = this.state === 'before' ? brackets.get(first) : undefined
-      if (this.state === 'behind')
-        throw source.error(
-          source.at,
-          `found ${source.excerptAt(source.at)}: expected the end of the file`,
-        )
-      if (close !== undefined) {
+      if (prefixes.has(first)) {
+        if (!this.parse(this.prefix)) return
+      } else if (this.state === 'behind') throw this.unexpected('the end of the file')
+      else if (close !== undefined) {
         this.state = 'within'
         this.close = close
+        this.isPrefixed = false
         source.at++
-      } else if (first === this.close) {
+      } else if (first === this.close && !this.isPrefixed) {
         this.state = 'behind'
         source.at++
-      } else if (!this.element(first)) break
+      } else if (first !== OPEN_MAP) throw this.unexpected('a map')
+      else if (!this.parse(this.event)) return
     }
     if (this.state === 'within') throw this.unclosed()
+    if (this.isPrefixed) throw source.error(source.at, 'found the end of the file: expected a map')
+  }
+
+  private unexpected(expected: string): FormatError {
+    const { source } = this
+    return source.error(source.at, `found ${source.excerptAt(source.at)}: expected ${expected}`)
   }
 
   /** Goes to the next byte that is neither white space nor a comment; undefined at the end of the file. */
@@ -89,16 +95,13 @@ class Reader {
     }
   }
 
-  /** Reads a map, or goes over a discarded form; false when the file breaks off in it. */
-  private element(first: number): boolean {
+  /** Reads one piece, again if it needs more of the file; false when the file breaks off in it. */
+  private parse(piece: (this: Reader) => void): boolean {
     const { source, parser } = this
-    if (this.state === 'before') this.state = 'bare'
-    if (first !== OPEN_MAP && first !== HASH && first !== CARET)
-      throw source.error(source.at, `found ${source.excerptAt(source.at)}: expected a map`)
     for (;;)
       try {
         parser.begin(source)
-        if (parser.enterEvent()) this.event()
+        piece.call(this)
         if (parser.lines) source.advance(parser.at)
         else source.at = parser.at
         return true
@@ -108,10 +111,17 @@ class Reader {
       }
   }
 
+  private prefix(): void {
+    if (this.parser.skipPrefix()) this.isPrefixed = true
+  }
+
   private event(): void {
+    if (this.state === 'before') this.state = 'bare'
+    this.isPrefixed = false
     const { source, parser, sink } = this
     const { at, line } = source
     const map: Fields = {}
+    parser.at++
     for (let name = parser.nextField(); name !== undefined; name = parser.nextField())
       if (!fields.has(name)) {
         parser.skipValue()
