@@ -1,5 +1,6 @@
 /**
- * A register with read, write and compare-and-set. A compare-and-set that failed with [from, to, saw] is a read
+ * A register with read, write, compare-and-set and delete, which writes null.
+ * A compare-and-set that failed with [from, to, saw] is a read
  * of `saw`; with [from, to] it shows that the value was not `from`. A failure with an error shows nothing.
  */
 import {
@@ -12,6 +13,12 @@ import {
   show,
   tag,
 } from '../core/model.ts'
+import {
+  describeDeleteArgument,
+  describeOtherResult,
+  isCasAcknowledgement,
+  requireAcknowledgement,
+} from '../core/results.ts'
 
 export type RegisterOp =
   | { readonly f: 'read'; readonly value: Primitive; readonly failedCas?: Pair }
@@ -24,7 +31,8 @@ type Pair = readonly [from: Primitive, to: Primitive]
 
 export const configure = (settings: Settings = {}): Model<Primitive, RegisterOp> => ({
   name: 'cas-register',
-  summary: 'a register with read, write and compare-and-set; each key is checked separately',
+  summary:
+    'a register with read, write, compare-and-set and delete; each key is checked separately',
   init: primitive(settings.initial),
   configure,
   operation: (recorded) => readOperation(recorded, settings.failedCas ?? 'observe'),
@@ -48,17 +56,23 @@ const readOperation = (
   recorded: Recorded,
   failedCas: 'observe' | 'drop',
 ): RegisterOp | undefined => {
-  const { f, value, outcome } = recorded
-  if (f === 'read')
-    return outcome === 'ok' ? { f: 'read', value: primitive(recorded.result) } : undefined
-  if (f === 'write') return outcome === 'fail' ? undefined : { f: 'write', value: primitive(value) }
-  if (f !== 'cas') throw new NotInModel(`f ${JSON.stringify(f)}: expected read, write or cas`)
+  const { f, value, outcome, result } = recorded
+  if (f === 'read') return outcome === 'ok' ? { f: 'read', value: primitive(result) } : undefined
+  if (f === 'write' || f === 'delete') {
+    if (f === 'delete' && primitive(value) !== null)
+      throw new NotInModel(describeDeleteArgument(value))
+    requireAcknowledgement(recorded)
+    return outcome === 'fail' ? undefined : { f: 'write', value: primitive(value) }
+  }
+  if (f !== 'cas')
+    throw new NotInModel(`f ${JSON.stringify(f)}: expected read, write, cas or delete`)
   if (!Array.isArray(value) || value.length < 2)
     throw new NotInModel(`cas of ${JSON.stringify(value) ?? 'nothing'}: expected [from, to]`)
   const pair: Pair = [primitive(value[0]), primitive(value[1])]
+  if (outcome === 'ok' && !isCasAcknowledgement(value, result))
+    throw new NotInModel(describeOtherResult(f, value, result))
   if (outcome !== 'fail') return { f: 'cas', from: pair[0], to: pair[1] }
   if (recorded.error || failedCas === 'drop') return undefined
-  const { result } = recorded
   return Array.isArray(result) && result.length >= 3
     ? { f: 'read', value: primitive(result[2]), failedCas: pair }
     : { f: 'differs', from: pair[0], failedCas: pair }

@@ -1,9 +1,9 @@
 /**
  * A counter: `add` of a whole number, `increment` and `decrement` by one or by their value, `read`, and
- * `add-and-get`, which returns the sum. Results of the other updates are ignored, because many clients repeat
- * the value that they sent.
+ * `add-and-get`, which returns the sum. The other updates may repeat their amount, but return nothing else.
  */
 import { type Model, NotInModel, type Recorded, type Settings } from '../core/model.ts'
+import { requireAcknowledgement } from '../core/results.ts'
 
 export type CounterOp =
   | { readonly f: 'add'; readonly by: number }
@@ -36,7 +36,8 @@ export const configure = (settings: Settings = {}): Model<number, CounterOp> => 
   },
 })
 
-const readOperation = ({ f, outcome, value, result }: Recorded): CounterOp | undefined => {
+const readOperation = (recorded: Recorded): CounterOp | undefined => {
+  const { f, outcome, value, result } = recorded
   if (f === 'read') return outcome === 'ok' ? { f, sum: readWholeNumber(result) } : undefined
   const sign = f === 'decrement' ? -1 : 1
   if (f !== 'add' && f !== 'increment' && f !== 'decrement' && f !== 'add-and-get')
@@ -44,6 +45,7 @@ const readOperation = ({ f, outcome, value, result }: Recorded): CounterOp | und
       `f ${JSON.stringify(f)}: expected add, increment, decrement, add-and-get or read`,
     )
   if (outcome === 'fail') return undefined
+  if (f !== 'add-and-get') requireAcknowledgement({ ...recorded, value: value ?? 1 })
   const by =
     f === 'add' || f === 'add-and-get' ? readWholeNumber(value) : sign * readWholeNumber(value ?? 1)
   return f === 'add-and-get' && outcome === 'ok'

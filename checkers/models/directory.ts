@@ -1,6 +1,7 @@
-/** The names in a file system. Create and rename are atomic, and replace a file that has the name already. */
+/** The names in a file system. Create and rename are atomic, and replace a file that has the name already. A delete succeeds also if there is no such file. */
 import type { Key } from '../core/history/history.ts'
 import { type Model, NotInModel, type Recorded } from '../core/model.ts'
+import { requireAcknowledgement } from '../core/results.ts'
 
 /** Path → the number of the file. */
 type Names = Readonly<Record<string, number>>
@@ -23,16 +24,25 @@ export type DirectoryCall =
 type DirectoryOp =
   | { readonly f: 'create'; readonly path: string; readonly file: number }
   | { readonly f: 'rename'; readonly path: string; readonly to: string }
+  | { readonly f: 'delete'; readonly path: string }
   | { readonly f: 'miss'; readonly path: string }
   | { readonly f: 'list'; readonly names: string }
 
 const formatNames = (names: Names): string => JSON.stringify(names, Object.keys(names).sort())
 
-const readOperation = ({ f, outcome, value, result, error }: Recorded): DirectoryOp | undefined => {
+const readOperation = (recorded: Recorded): DirectoryOp | undefined => {
+  const { f, outcome, value, result, error } = recorded
   if (f === 'list')
     return outcome === 'ok' ? { f, names: formatNames((result ?? {}) as Names) } : undefined
-  if (f !== 'create' && f !== 'rename')
-    throw new NotInModel(`f ${JSON.stringify(f)}: expected create, rename or list`)
+  if (f !== 'create' && f !== 'rename' && f !== 'delete')
+    throw new NotInModel(`f ${JSON.stringify(f)}: expected create, rename, delete or list`)
+  requireAcknowledgement(recorded)
+  if (f === 'delete') {
+    if (typeof value !== 'string')
+      throw new NotInModel(`value ${JSON.stringify(value)}: expected a path`)
+    if (outcome !== 'fail') return { f, path: value }
+    return error ? undefined : { f: 'miss', path: value }
+  }
   if (!Array.isArray(value) || value.length !== 2)
     throw new NotInModel(
       `value ${JSON.stringify(value)}: expected [path, ${f === 'create' ? 'file' : 'new path'}]`,
@@ -45,14 +55,15 @@ const readOperation = ({ f, outcome, value, result, error }: Recorded): Director
 export default {
   name: 'directory',
   summary:
-    'the names in a file system, with create, rename and list; each key is checked separately',
+    'the names in a file system, with create, rename, delete and list; each key is checked separately',
   init: {},
   operation: readOperation,
   step: (names, op) => {
     if (op.f === 'list') return formatNames(names) === op.names ? names : undefined
     if (op.f === 'create') return { ...names, [op.path]: op.file }
-    if (!Object.hasOwn(names, op.path)) return op.f === 'miss' ? names : undefined
     const { [op.path]: file, ...rest } = names
+    if (op.f === 'delete') return rest
+    if (!Object.hasOwn(names, op.path)) return op.f === 'miss' ? names : undefined
     return op.f === 'rename' ? { ...rest, [op.to]: file! } : undefined
   },
   pure: ({ f }) => f === 'list' || f === 'miss',
@@ -61,7 +72,8 @@ export default {
   partition: (_, key) => key,
   describe: (op) => {
     if (op.f === 'list') return `listed ${op.names}`
-    if (op.f === 'miss') return `found no ${op.path} to rename`
+    if (op.f === 'miss') return `found no ${op.path}`
+    if (op.f === 'delete') return `deleted ${op.path}`
     return op.f === 'create'
       ? `created ${op.path} as file ${op.file}`
       : `renamed ${op.path} to ${op.to}`

@@ -1,5 +1,6 @@
-/** A key-value store of strings with get, put and append. A missing key reads as the empty string or null. */
+/** A key-value store of strings with get, put, append and delete. A missing key reads as the empty string or null. */
 import { type Model, NotInModel, type Recorded, type Settings, show } from '../core/model.ts'
+import { describeDeleteArgument, requireAcknowledgement } from '../core/results.ts'
 
 export interface KvOp {
   readonly f: 'get' | 'put' | 'append'
@@ -8,7 +9,7 @@ export interface KvOp {
 
 export const configure = (settings: Settings = {}): Model<string, KvOp> => ({
   name: 'kv',
-  summary: 'strings by key with get, put and append; each key is checked separately',
+  summary: 'strings by key with get, put, append and delete; each key is checked separately',
   init: readText(settings.initial),
   configure,
   operation: readOperation,
@@ -32,16 +33,21 @@ export const configure = (settings: Settings = {}): Model<string, KvOp> => ({
   describe: (op) => {
     const value = show(op.text)
     if (op.f === 'get') return `read ${value}`
-    return op.f === 'put' ? `put ${value}` : `appended ${value}`
+    if (op.f === 'append') return `appended ${value}`
+    return op.text === '' ? 'cleared it' : `put ${value}`
   },
 })
 
 const readOperation = (recorded: Recorded): KvOp | undefined => {
   const { f, outcome } = recorded
   if (f === 'get') return outcome === 'ok' ? { f, text: readText(recorded.result) } : undefined
-  if (f !== 'put' && f !== 'append')
-    throw new NotInModel(`f ${JSON.stringify(f)}: expected get, put or append`)
-  return outcome === 'fail' ? undefined : { f, text: readText(recorded.value) }
+  if (f !== 'put' && f !== 'append' && f !== 'delete')
+    throw new NotInModel(`f ${JSON.stringify(f)}: expected get, put, append or delete`)
+  if (f === 'delete' && (recorded.value ?? '') !== '')
+    throw new NotInModel(describeDeleteArgument(recorded.value))
+  requireAcknowledgement(recorded)
+  if (outcome === 'fail') return undefined
+  return { f: f === 'append' ? f : 'put', text: readText(recorded.value) }
 }
 
 const readText = (value: unknown): string => {

@@ -1,7 +1,8 @@
 /**
  * Several registers that a transaction reads and writes at once: Knossos' multi-register. The value of an
  * operation is a list of `["r", "x", null]` and `["w", "x", 2]` (or `read`, `write`); it completes with the
- * same list, in which the reads have their results. Null is a register that was never written.
+ * same list, in which the reads have their results. Null is a register that was never written;
+ * `["delete", "x"]` writes null.
  */
 
 import { ownValue } from '../core/maps.ts'
@@ -15,6 +16,7 @@ import {
   show,
   tag,
 } from '../core/model.ts'
+import { describeDeleteArgument } from '../core/results.ts'
 import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
 
 export interface MultiRegisterOp {
@@ -98,7 +100,13 @@ const readOperation = ({ f, outcome, value, result }: Recorded): MultiRegisterOp
   )
 }
 
-const kinds: Readonly<Record<string, 'r' | 'w'>> = { r: 'r', read: 'r', w: 'w', write: 'w' }
+const kinds: Readonly<Record<string, 'r' | 'w'>> = {
+  r: 'r',
+  read: 'r',
+  w: 'w',
+  write: 'w',
+  delete: 'w',
+}
 
 const readAccesses = (value: unknown): Access[] => {
   if (!Array.isArray(value))
@@ -107,7 +115,9 @@ const readAccesses = (value: unknown): Access[] => {
     const kind = Array.isArray(access) ? ownValue(kinds, String(access[0])) : undefined
     if (kind === undefined)
       throw new NotInModel(`${JSON.stringify(access)}: expected ["r", register, value] or ["w", …]`)
-    const [, register, written] = access as readonly unknown[]
+    const [name, register, written] = access as readonly unknown[]
+    if (name === 'delete' && primitive(written) !== null)
+      throw new NotInModel(describeDeleteArgument(written))
     return { f: kind, register: primitive(register), value: primitive(written) }
   })
 }

@@ -1,5 +1,5 @@
 /**
- * A priority queue of numbers: `insert` one, `extract-min` the smallest. An extraction that returns null found
+ * A priority queue of numbers: `insert` one, `extract-min` the smallest or `peek` at it. An extraction that returns null found
  * it empty.
  */
 import { NotInModel } from '../core/model.ts'
@@ -20,7 +20,8 @@ const step = (state: PriorityQueueState, op: CollectionOp): PriorityQueueState |
     return { maps, counts: maps.set(counts, key, (maps.get(counts, key) ?? 0) + 1) }
   }
   const { least } = counts
-  if (counts === empty || (op.f === 'remove' && op.value !== least)) return undefined
+  if (counts === empty || (op.f !== 'take' && op.value !== least)) return undefined
+  if (op.f === 'peek') return state
   const key = maps.number(least)
   const left = maps.get(counts, key)! - 1
   return { maps, counts: left === 0 ? maps.delete(counts, key) : maps.set(counts, key, left) }
@@ -34,7 +35,7 @@ const readNumber = (value: unknown): number => {
 export const configure = createCollectionModel<PriorityQueueState>({
   name: 'priority-queue',
   summary:
-    'a priority queue of numbers with insert and extract-min; each key is checked separately',
+    'a priority queue of numbers with insert, extract-min and peek; each key is checked separately',
   empty: () => {
     const maps: CanonicalMaps = new CanonicalMaps((key) => maps.name(key) as number)
     return { maps, counts: empty }

@@ -1,5 +1,5 @@
 /**
- * A first-in-first-out queue: `enqueue` an element, `dequeue` the oldest one. A dequeue that returns null found
+ * A first-in-first-out queue: `enqueue` an element, `dequeue` the oldest one or `peek` at it. A dequeue that returns null found
  * it empty.
  */
 import { primitive } from '../core/model.ts'
@@ -23,14 +23,16 @@ const step = (state: QueueState, op: CollectionOp): QueueState | undefined => {
     return { maps, items: longer, head, length: length + 1 }
   }
   if (length === 0) return undefined
-  if (op.f === 'remove' && maps.get(items, head) !== maps.number(op.value)) return undefined
+  if (op.f !== 'take' && maps.get(items, head) !== maps.number(op.value)) return undefined
+  if (op.f === 'peek') return state
   const next = length === 1 ? 0 : head + 1
   return { maps, items: maps.delete(items, head), head: next, length: length - 1 }
 }
 
 export const configure = createCollectionModel<QueueState>({
   name: 'queue',
-  summary: 'a first-in-first-out queue with enqueue and dequeue; each key is checked separately',
+  summary:
+    'a first-in-first-out queue with enqueue, dequeue and peek; each key is checked separately',
   empty: () => ({ maps: new CanonicalMaps(), items: empty, head: 0, length: 0 }),
   step,
   stateKey: ({ items, head }) => head * 2 ** 26 + items.id,

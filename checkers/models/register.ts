@@ -7,11 +7,11 @@ export const configure = (settings: Settings = {}): Model<Primitive, RegisterOp>
   return {
     ...model,
     name: 'register',
-    summary: 'a register with read and write; each key is checked separately',
+    summary: 'a register with read, write and delete; each key is checked separately',
     configure,
     ...(model.registers && { registers: { ...model.registers, cas: false } }),
     operation: (recorded) => {
-      if (recorded.f === 'cas') throw new NotInModel('f "cas": expected read or write')
+      if (recorded.f === 'cas') throw new NotInModel('f "cas": expected read, write or delete')
       return model.operation(recorded)
     },
   }

@@ -1,5 +1,5 @@
 /**
- * A set: `add` an element, `remove` one, ask whether it `contains` one, `read` all of them. An add or removal
+ * A set: `add` an element, `remove` or `delete` one, ask whether it `contains` one, `read` all of them. An add or removal
  * that returns true or false tells whether it changed anything. Each element is an independent object unless
  * whole sets are read.
  */
@@ -13,6 +13,7 @@ import {
   show,
   tag,
 } from '../core/model.ts'
+import { requireAcknowledgement } from '../core/results.ts'
 import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
 import { readInitialElements } from './shared/collection-model.ts'
 
@@ -37,7 +38,9 @@ export interface SetState {
   readonly expected: Map<SetOp, CanonicalMap>
 }
 
-const readOperation = ({ f, outcome, value, result }: Recorded): SetOp | undefined => {
+const readOperation = (recorded: Recorded): SetOp | undefined => {
+  const { outcome, value, result } = recorded
+  const f = recorded.f === 'delete' ? 'remove' : recorded.f
   switch (f) {
     case 'read':
       if (outcome !== 'ok') return undefined
@@ -51,6 +54,7 @@ const readOperation = ({ f, outcome, value, result }: Recorded): SetOp | undefin
     case 'add':
     case 'remove': {
       if (outcome === 'fail') return undefined
+      if (typeof result !== 'boolean') requireAcknowledgement(recorded)
       const element = primitive(value)
       if (outcome === 'ok' && result === false)
         return { f: 'contains', value: element, answer: f === 'add', by: f }

@@ -1,4 +1,4 @@
-/** A stack: `push` an element, `pop` the newest one. A pop that returns null found it empty. */
+/** A stack: `push` an element, `pop` the newest one or `peek` at it. A pop that returns null found it empty. */
 import { primitive } from '../core/model.ts'
 import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
 import { createCollectionModel } from './shared/collection-model.ts'
@@ -18,13 +18,14 @@ const step = (state: StackState, op: CollectionOp): StackState | undefined => {
     return { maps, items: maps.set(items, height, maps.number(op.value)), height: height + 1 }
   if (height === 0) return undefined
   const top = height - 1
-  if (op.f === 'remove' && maps.get(items, top) !== maps.number(op.value)) return undefined
+  if (op.f !== 'take' && maps.get(items, top) !== maps.number(op.value)) return undefined
+  if (op.f === 'peek') return state
   return { maps, items: maps.delete(items, top), height: top }
 }
 
 export const configure = createCollectionModel<StackState>({
   name: 'stack',
-  summary: 'a stack with push and pop; each key is checked separately',
+  summary: 'a stack with push, pop and peek; each key is checked separately',
   empty: () => ({ maps: new CanonicalMaps(), items: empty, height: 0 }),
   step,
   stateKey: ({ items }) => items.id,

@@ -1,5 +1,6 @@
 /** Reads the updates and reads of sets from a history, with elements numbered by key and value. */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
+import { requireAcknowledgements } from '../core/results.ts'
 import { readList, unexpectedOperation } from './define-checker.ts'
 import type { Meter } from './limits.ts'
 import type { Read } from './quiescence.ts'
@@ -28,6 +29,8 @@ export const readSetHistory = (
   meter: Meter,
 ): SetHistory => {
   const { type, process, f, key, partner, value } = history.columns
+  // After an add that answers false, the element is there too.
+  requireAcknowledgements(history, kinds, (name, result) => name === 'add' && result === false)
   const keys = history.keys.length
   const elements = new Versions(keys + 1, null, history.length, history.columns.value.span)
   const updates: { readonly element: number; readonly start: number }[] = []

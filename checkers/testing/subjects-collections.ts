@@ -46,11 +46,12 @@ const collections: readonly Subject<Items>[] = collectionKinds.map(
     ],
     call: fc.oneof(
       fc.record({ f: fc.constant(insert), value }),
-      fc.record({ f: fc.constant(remove), value: fc.constant(null) }),
+      fc.record({ f: fc.constantFrom(remove, remove, 'peek'), value: fc.constant(null) }),
     ),
     perform: (items, { f, value: given }) => {
       if (f === insert) return { state: [...items, given as number], type: 'ok', value: given }
       const at = next(items)
+      if (f === 'peek') return { state: items, type: 'ok', value: items[at] ?? null }
       return { state: items.filter((_, i) => i !== at), type: 'ok', value: items[at] ?? null }
     },
     wrong: ({ f, value: given }, pick) => (f === insert ? given : [0, 1, 2, null][pick % 4]),
@@ -96,7 +97,8 @@ const counterSubject: Subject<number> = {
     const tells = f === 'read' || f === 'add-and-get'
     return { state: after, type: 'ok', value: tells ? after : given }
   },
-  wrong: (_call, pick) => (pick % 4) - 1,
+  wrong: ({ f, value: given }, pick) =>
+    f === 'read' || f === 'add-and-get' ? (pick % 4) - 1 : given,
 }
 
 /** Anybody may release. A call with the value 5 meets a mutex that forgot whether it is held. */

@@ -11,6 +11,8 @@ import type { CollectionKind } from './subjects-collections.ts'
 interface Faults {
   readonly wrong: number
   readonly unknown: number
+  /** How many of 100 removals are peeks instead. */
+  readonly peeks?: number
 }
 
 /** The element of the n-th insert: neither ascending nor descending, and unique for n below 17. */
@@ -20,7 +22,7 @@ const element = (n: number): number => (n * 7) % 17
 export const uniqueHistories = (
   { insert, remove, next }: CollectionKind,
   most: number,
-  { wrong, unknown }: Faults,
+  { wrong, unknown, peeks = 0 }: Faults,
 ): fc.Arbitrary<History> =>
   fc
     .array(
@@ -38,9 +40,12 @@ export const uniqueHistories = (
       let inserted = 0
       const events = play(steps, {
         ...{ threads: 4, most, completes: unknown === 0 },
-        invoke: ({ inserts }) =>
-          inserts ? { f: insert, value: element(inserted++) } : { f: remove, value: null },
-        perform: ({ value }) => {
+        invoke: ({ inserts, pick }) =>
+          inserts
+            ? { f: insert, value: element(inserted++) }
+            : { f: pick < peeks ? 'peek' : remove, value: null },
+        perform: ({ f, value }) => {
+          if (f === 'peek') return items[next(items)] ?? null
           if (value === null) return items.splice(next(items), 1)[0] ?? null
           items.push(value)
           return value

@@ -28,6 +28,9 @@ interface Signature {
 const isNumber = (value: unknown): boolean => typeof value === 'number'
 const isText = (value: unknown): boolean => typeof value === 'string'
 const isMap = (value: unknown): boolean => typeof value === 'object' && !Array.isArray(value)
+const isLogCalls = (value: unknown): boolean =>
+  Array.isArray(value) &&
+  value.every((call) => Array.isArray(call) && ['send', 'poll', 'rebalance'].includes(call[0]))
 
 /** The first match counts. */
 const signatures: readonly Signature[] = [
@@ -47,7 +50,7 @@ const signatures: readonly Signature[] = [
     fits: (history) =>
       hasOnlyMicroOperations(history, ['r', 'w', 'rp', 'insert', 'delete'], 'init'),
   },
-  { name: 'cas-register', fs: ['read', 'write', 'cas'], fits: isRegister },
+  { name: 'cas-register', fs: ['read', 'write', 'cas', 'delete'], fits: isRegister },
   {
     name: 'file-contents',
     fs: ['read', 'write', 'append'],
@@ -71,7 +74,7 @@ const signatures: readonly Signature[] = [
   },
   {
     name: 'kv',
-    fs: ['get', 'put', 'append'],
+    fs: ['get', 'put', 'append', 'delete'],
     fits: (history) => allResults(history, ['get'], isText),
   },
   {
@@ -82,7 +85,7 @@ const signatures: readonly Signature[] = [
   { name: 'set', fs: ['add', 'read'], fits: (history) => readsListInputs(history, 'add') },
   {
     name: 'set',
-    fs: ['add', 'remove', 'contains', 'read'],
+    fs: ['add', 'remove', 'delete', 'contains', 'read'],
     fits: (history) => readsListInputs(history, 'add'),
     consistency: ['linearizable'],
   },
@@ -104,13 +107,13 @@ const signatures: readonly Signature[] = [
   },
   {
     name: 'priority-queue',
-    fs: ['insert', 'extract-min', 'delete-min', 'remove-min'],
+    fs: ['insert', 'extract-min', 'delete-min', 'remove-min', 'peek'],
     fits: (history) => allInputs(history, ['insert'], isNumber),
   },
   {
     name: 'queue',
-    fs: ['enqueue', 'dequeue', 'enq', 'deq'],
-    fits: (history) => resultsAreInputs(history, ['dequeue', 'deq'], ['enqueue', 'enq']),
+    fs: ['enqueue', 'dequeue', 'enq', 'deq', 'peek'],
+    fits: (history) => resultsAreInputs(history, ['dequeue', 'deq', 'peek'], ['enqueue', 'enq']),
   },
   {
     name: 'total-queue',
@@ -119,8 +122,8 @@ const signatures: readonly Signature[] = [
   },
   {
     name: 'stack',
-    fs: ['push', 'pop'],
-    fits: (history) => resultsAreInputs(history, ['pop'], ['push']),
+    fs: ['push', 'pop', 'peek'],
+    fits: (history) => resultsAreInputs(history, ['pop', 'peek'], ['push']),
   },
   {
     name: 'lock-safety',
@@ -137,8 +140,8 @@ const signatures: readonly Signature[] = [
   { name: 'broadcast', fs: ['broadcast', 'read'] },
   {
     name: 'log',
-    fs: ['assign', 'subscribe', 'send', 'poll', 'commit', 'crash', 'debug-topic-partitions'],
-    fits: (history) => allInputs(history, ['send', 'poll'], Array.isArray),
+    fs: ['assign', 'subscribe', 'send', 'poll', 'txn', 'commit', 'crash', 'debug-topic-partitions'],
+    fits: (history) => allInputs(history, ['send', 'poll', 'txn'], isLogCalls),
   },
   {
     name: 'watch',
@@ -151,14 +154,13 @@ const signatures: readonly Signature[] = [
 export const inferModel = (path: string, history: History): ModelChoice | undefined => {
   const fs = clientFs(history)
   if (fs.length === 0) return undefined
-  // Every model has reads, so reads alone are no evidence.
-  const akin = signatures.filter(
-    ({ fs: own }) => fs.join() !== 'read' && fs.every((f) => own.includes(f)),
-  )
+  // Every model has reads, so reads alone are no evidence. Neither are peeks and deletes.
+  const isTelling = fs.some((f) => !['read', 'peek', 'delete'].includes(f))
+  const akin = signatures.filter(({ fs: own }) => isTelling && fs.every((f) => own.includes(f)))
   // Transactions are recognized by their values, whatever their operation names.
   const found =
     akin.find(({ fits }) => fits === undefined || fits(history)) ??
-    signatures.find(({ fs: own, fits }) => own.includes('txn') && fits?.(history))
+    signatures.find(({ fs: own, fits }) => own[0] === 'txn' && fits?.(history))
   if (found !== undefined) {
     const { name, consistency } = found
     return { model: name, ...(consistency === undefined ? {} : { consistency }) }

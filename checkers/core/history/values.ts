@@ -101,6 +101,16 @@ export class Values {
     return Array.isArray(other) ? other.length : -1
   }
 
+  /** Whether two positions hold the same small number or pair; false says nothing about other values. O(1). */
+  isPlainlyEqual(one: number, other: number): boolean {
+    const { kind, code, elements } = this
+    if (kind[one] !== kind[other]) return false
+    const a = code[one]!
+    const b = code[other]!
+    if (kind[one] !== PAIR) return kind[one] === NUMBER && a === b
+    return elements[a] === elements[b] && elements[a + 1] === elements[b + 1]
+  }
+
   /** A copy with every value replaced by what a function makes of it. O(n). */
   map(change: (value: unknown, position: number) => unknown): Values {
     const changed = new Values()

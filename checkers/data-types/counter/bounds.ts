@@ -4,6 +4,7 @@
  */
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
+import { requireAcknowledgements } from '../../core/results.ts'
 import { unexpectedOperation } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 
@@ -35,6 +36,7 @@ export class Bounds {
     private readonly counts: (start: number) => boolean,
     meter: Meter,
   ) {
+    requireAcknowledgements(history, ['add'])
     const { type, process, f } = history.columns
     const kinds = history.fs.map((name) => (name === 'add' ? ADD : name === 'read' ? READ : OTHER))
     this.sums = { ackedUp: initial, ackedDown: 0, triedUp: initial, triedDown: 0 }

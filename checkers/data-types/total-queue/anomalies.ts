@@ -49,7 +49,7 @@ export const formatUnexpected = (flow: QueueFlow): Anomaly | undefined => {
   const [example] = elements
   if (example === undefined) return undefined
   const { history } = flow
-  const out = flow.outs.first(example)
+  const out = flow.firstSight(example)
   const why =
     flow.puts.count(example) > 0
       ? 'its enqueue began only later'

@@ -5,6 +5,7 @@
 import { FAIL, type History, INFO, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { doubled } from '../../core/history/typed-arrays.ts'
 import type { Primitive } from '../../core/model.ts'
+import { requireAcknowledgements } from '../../core/results.ts'
 import { readList, unexpectedOperation } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 import { Versions } from '../../shared/registers/versions.ts'
@@ -23,6 +24,8 @@ export class QueueFlow {
   readonly puts = new PositionsByElement()
   /** Completions of dequeues and drains that returned the element. */
   readonly outs = new PositionsByElement()
+  /** By element: the completion of the first peek that returned it. */
+  private readonly peeked = new Map<number, number>()
   /** Elements with an enqueue that failed. */
   readonly failed = new Set<number>()
   attempted = 0
@@ -41,17 +44,18 @@ export class QueueFlow {
     private readonly meter: Meter,
   ) {
     this.values = new Versions(1, null, history.length, history.columns.value.span)
+    requireAcknowledgements(history, ['enqueue'])
     const { type, process, f } = history.columns
     for (let position = 0; position < history.length; position++) {
       meter.step()
       if (process[position] === NEMESIS) continue
       const name = history.fs[f[position]!]!
-      if (name !== 'enqueue' && name !== 'dequeue' && name !== 'drain')
-        throw unexpectedOperation(history, position, 'enqueue, dequeue or drain')
+      if (name !== 'enqueue' && name !== 'dequeue' && name !== 'drain' && name !== 'peek')
+        throw unexpectedOperation(history, position, 'enqueue, dequeue, drain or peek')
       const isInvoked = type[position] === INVOKE
       if (name !== 'enqueue' && !isInvoked) this.noteAnswer(name, position)
       else if (name === 'enqueue' && isInvoked) this.noteEnqueue(position)
-      else if (isInvoked && this.outcome(position) === INFO)
+      else if (name !== 'peek' && this.outcome(position) === INFO)
         this.takers += name === 'drain' ? Number.POSITIVE_INFINITY : 1
     }
     this.puts.group(this.values.size)
@@ -91,12 +95,18 @@ export class QueueFlow {
     return { proven, waiting }
   }
 
-  /** Elements that were dequeued before an enqueue of them had begun. */
+  /** The completion of the first operation that returned an element; infinite if there is none. */
+  firstSight(element: number): number {
+    const out = this.outs.count(element) === 0 ? Number.POSITIVE_INFINITY : this.outs.first(element)
+    return Math.min(out, this.peeked.get(element) ?? out)
+  }
+
+  /** Elements that were returned before an enqueue of them had begun. */
   unexpected(): readonly number[] {
-    const { puts, outs } = this
+    const { puts } = this
     return indicesWhere(this.values.size, (element) => {
-      if (outs.count(element) === 0) return false
-      return puts.count(element) === 0 || puts.first(element) > outs.first(element)
+      const put = puts.count(element) === 0 ? Number.POSITIVE_INFINITY : puts.first(element)
+      return this.firstSight(element) < put
     })
   }
 
@@ -142,7 +152,7 @@ export class QueueFlow {
     this.meter.bytes = this.values.bytes + (this.puts.size + this.outs.size) * 16
   }
 
-  private noteAnswer(name: 'dequeue' | 'drain', end: number): void {
+  private noteAnswer(name: 'dequeue' | 'drain' | 'peek', end: number): void {
     const { value, partner, type } = this.history.columns
     const start = partner[end]!
     const isOk = type[end] === OK
@@ -155,7 +165,9 @@ export class QueueFlow {
     else {
       const given = isOk ? (value.at(end) ?? null) : null
       if (given !== null) {
-        this.outs.add(this.values.of(0, given), end)
+        const element = this.values.of(0, given)
+        if (name === 'dequeue') this.outs.add(element, end)
+        else if (!this.peeked.has(element)) this.peeked.set(element, end)
         this.lastGiving = Math.max(this.lastGiving, start)
         return
       }

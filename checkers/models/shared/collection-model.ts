@@ -4,7 +4,7 @@
  *
  * A completed removal without an element found nothing. A removal of unknown outcome removes whatever is next.
  * A failed removal did not happen: histories do not reliably tell whether it failed because the object was
- * empty.
+ * empty. A peek returns what a removal would return, and changes nothing.
  */
 import {
   type Model,
@@ -15,6 +15,7 @@ import {
   show,
   tag,
 } from '../../core/model.ts'
+import { requireAcknowledgement } from '../../core/results.ts'
 import type { CollectionOp } from './collection-op.ts'
 import { reduceToRemovals } from './reduce-queue.ts'
 
@@ -49,7 +50,7 @@ export const createCollectionModel = <S>(kind: Kind<S>) => {
       // Only collections that begin empty are decided without a search.
       ...(initial.length === 0 ? { collection: name } : {}),
       operation: (recorded) => readOperation(recorded, kind),
-      pure: (op) => op.f === 'empty',
+      pure: (op) => op.f === 'empty' || op.f === 'peek',
       opKey: (op) => ('value' in op ? op.f[0] + tag(op.value) : op.f),
       partition: (_op, key) => key,
       explains,
@@ -74,10 +75,17 @@ const readOperation = (recorded: Recorded, vocabulary: Vocabulary): CollectionOp
   if (insert.includes(f)) {
     if (value === null || value === undefined)
       throw new NotInModel(`${f} of nothing: expected an element; null stands for none`)
+    requireAcknowledgement(recorded)
     return outcome === 'fail' ? undefined : { f: 'insert', value: element(value) }
   }
+  if (f === 'peek') {
+    if (outcome !== 'ok') return undefined
+    return result === null || result === undefined
+      ? { f: 'empty', isPeek: true }
+      : { f, value: element(result) }
+  }
   if (!remove.includes(f))
-    throw new NotInModel(`f ${JSON.stringify(f)}: expected ${insert[0]} or ${remove[0]}`)
+    throw new NotInModel(`f ${JSON.stringify(f)}: expected ${insert[0]}, ${remove[0]} or peek`)
   if (outcome === 'info') return { f: 'take' }
   if (outcome === 'fail') return undefined
   return result === null || result === undefined
@@ -87,12 +95,12 @@ const readOperation = (recorded: Recorded, vocabulary: Vocabulary): CollectionOp
 
 /**
  * All operations on one element form a group, and a legal order stays legal without a group. Within it the
- * insertion causes the removal. A removal also makes way for other elements and for finding nothing. A removal
+ * insertion causes the removal and the peeks. A removal also makes way for other elements and for finding nothing. A removal
  * of unknown outcome needs no cause, as it may never happen.
  */
 const explains = (cause: CollectionOp, effect: CollectionOp): boolean => {
   if (effect.f === 'insert' || effect.f === 'take') return false
-  if (cause.f === 'insert') return effect.f === 'remove' && effect.value === cause.value
+  if (cause.f === 'insert') return effect.f !== 'empty' && effect.value === cause.value
   return cause.f === 'take' || cause.f === 'remove'
 }
 
@@ -102,8 +110,10 @@ const describeOperation = (op: CollectionOp, { inserted, removed }: Vocabulary):
       return `${inserted} ${show(op.value)}`
     case 'remove':
       return `${removed} ${show(op.value)}`
+    case 'peek':
+      return `peeked at ${show(op.value)}`
     case 'empty':
-      return `${removed} nothing: it was empty`
+      return `${op.isPeek ? 'peeked at' : removed} nothing: it was empty`
     case 'take':
       return `may have ${removed} something`
   }

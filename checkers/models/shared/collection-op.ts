@@ -4,7 +4,9 @@ import type { Primitive } from '../../core/model.ts'
 export type CollectionOp =
   | { readonly f: 'insert'; readonly value: Primitive }
   | { readonly f: 'remove'; readonly value: Primitive }
-  /** A removal that found nothing. */
-  | { readonly f: 'empty' }
+  /** A look at the element that is next, which stays. */
+  | { readonly f: 'peek'; readonly value: Primitive }
+  /** A removal, or a peek, that found nothing. */
+  | { readonly f: 'empty'; readonly isPeek?: true }
   /** A removal of unknown outcome. */
   | { readonly f: 'take' }

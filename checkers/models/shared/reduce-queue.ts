@@ -22,6 +22,8 @@ export const reduceToRemovals = (
   initial: readonly Primitive[],
 ): Reduced<Matched, Numbered> | undefined => {
   const { ops, start, end } = part
+  // A peek needs the contents of the queue, which this search does not keep.
+  if (ops.some(({ f }) => f === 'peek')) return undefined
   const begun = initial.length > 0 ? -1 : (start[ops.findIndex(({ f }) => f === 'insert')] ?? NEVER)
   const isLate = ({ f }: CollectionOp, number: number): boolean =>
     f === 'empty' && end[number]! > begun

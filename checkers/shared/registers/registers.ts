@@ -3,7 +3,7 @@
  * a value of one key. A million operations as objects would cost more than judging them.
  *
  * The columns hold what the model `cas-register` reads. A compare-and-set that failed and told what it saw is a
- * read. Operations that did not happen, and reads without an answer, are left out.
+ * read, and a delete is a write of null. Operations that did not happen, and reads without an answer, are left out.
  */
 
 import {
@@ -18,6 +18,7 @@ import {
 } from '../../core/history/history.ts'
 import { ownValue } from '../../core/maps.ts'
 import { NotInModel, type RegisterSettings } from '../../core/model.ts'
+import { describeDeleteArgument, requireAcknowledgements } from '../../core/results.ts'
 import { NEVER } from '../part.ts'
 import { Versions } from './versions.ts'
 
@@ -68,6 +69,7 @@ export const registers = (history: History, settings: RegisterSettings): Registe
   const { type, partner, process, value } = columns
   const kinds = Uint8Array.from(history.fs, (f) => ownValue(kindOf, f) ?? OTHER)
   const versions = initialVersions(history, settings)
+  requireAcknowledgements(history, ['write', 'delete', 'cas'])
   // The loop below is the hot one: columns in local names, one object at the end.
   const start = new Int32Array(length)
   const end = new Int32Array(length)
@@ -86,7 +88,8 @@ export const registers = (history: History, settings: RegisterSettings): Registe
     if (kind === READ) {
       if (outcome !== OK) continue
       saw = versions.at(key, value, completion)
-    } else if (kind === WRITE) {
+    } else if (kind === WRITE || kind === DELETE) {
+      if (kind === DELETE) requireNoArgument(history, position)
       if (outcome === FAIL) continue
       left = versions.at(key, value, position)
     } else {
@@ -128,7 +131,19 @@ const OTHER = 0
 const READ = 1
 const WRITE = 2
 const CAS = 3
-const kindOf: Readonly<Record<string, number>> = { read: READ, write: WRITE, cas: CAS }
+const DELETE = 4
+const kindOf: Readonly<Record<string, number>> = {
+  read: READ,
+  write: WRITE,
+  cas: CAS,
+  delete: DELETE,
+}
+
+const requireNoArgument = ({ columns: { index, value } }: History, position: number): void => {
+  const given = value.at(position) ?? null
+  if (given !== null)
+    throw new NotInModel(`operation ${index[position]}: ${describeDeleteArgument(given)}`)
+}
 
 const noPair = ({ columns: { index, value } }: History, position: number): NotInModel =>
   new NotInModel(
@@ -139,5 +154,5 @@ const noPair = ({ columns: { index, value } }: History, position: number): NotIn
 const strange = (history: History, position: number, { cas }: RegisterSettings): NotInModel =>
   new NotInModel(
     `operation ${history.columns.index[position]}: ` +
-      `f ${JSON.stringify(history.fs[history.columns.f[position]!])}: expected read${cas ? ', write or cas' : ' or write'}`,
+      `f ${JSON.stringify(history.fs[history.columns.f[position]!])}: expected read, write${cas ? ', cas' : ''} or delete`,
   )

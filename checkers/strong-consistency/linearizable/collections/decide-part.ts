@@ -17,6 +17,7 @@ import { createProblem, createSearch, runSearch } from '../problem.ts'
 import { findPartOrderError } from '../verify-order.ts'
 import { type CollectionKind, decideOrdered } from './decide-ordered.ts'
 import { describeCollectionViolation } from './describe-violation.ts'
+import { Peeks } from './peeks.ts'
 import { decideElements, type Remainder } from './set-elements.ts'
 import { decideWholeReads } from './set-reads.ts'
 import { splitByObject } from './split-by-object.ts'
@@ -82,6 +83,12 @@ const decideOrderedPart = (
   kind: CollectionKind,
   limits: Limits,
 ): PartDecision<CollectionOp> => {
+  const others = indicesWhere(part.ops.length, (op) => part.ops[op]!.f !== 'peek')
+  if (others.length < part.ops.length) {
+    // Peeks change nothing, so a violation without them is one with them.
+    const without = decideOrderedPart(history, restrictPart(part, others), model, kind, limits)
+    return 'prove' in without ? without : { left: searchWithPeeks(part, model, kind, limits) }
+  }
   const poll = (bytes: number): void => checkLimits(limits, bytes)
   const decision = decideOrdered(part, kind, poll)
   if (decision === 'linearizable') return { left: [] }
@@ -111,6 +118,24 @@ const decideOrderedPart = (
     )
   }
   return { prove }
+}
+
+/** Two short searches (peeks.ts). Nothing is left if they find a linearization; a few operations are if these violate the model. */
+const searchWithPeeks = (
+  part: Part<CollectionOp>,
+  model: Model<unknown, CollectionOp>,
+  kind: CollectionKind,
+  limits: Limits,
+): readonly Part<CollectionOp>[] => {
+  const peeks = new Peeks(part, kind)
+  if (!peeks.isUnique) return [part]
+  const most = PATIENCE + part.ops.length * 64
+  const search = <S>(some: Part<CollectionOp>, by: Model<S, CollectionOp>) =>
+    runSearch(createSearch(createProblem(some, by)), limits, most)
+  const suspects = peeks.findSuspects()
+  const few = suspects && restrictPart(part, suspects)
+  if (few !== undefined && search(few, model) === 'violation') return [few]
+  return search(part, peeks.guide(model)) === 'linearizable' ? [] : [part]
 }
 
 /** The most operations and configurations of a search while a proof is minimized. */

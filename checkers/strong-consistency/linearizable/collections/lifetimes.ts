@@ -136,7 +136,7 @@ const fillColumns = (part: Part<CollectionOp>, { removeOf, nameOf }: Pairs): Lif
 }
 
 /** Merges the invocations and completions, which are sorted already. */
-const rankEvents = ({ start, end, returns }: Part<CollectionOp>) => {
+export const rankEvents = ({ start, end, returns }: Part<CollectionOp>) => {
   const from = new Int32Array(start.length)
   const to = new Int32Array(start.length).fill(NEVER)
   let span = 0

@@ -1,0 +1,55 @@
+/**
+ * The completions of updates. Tools differ in what they record there: the value that was written, the previous one, a version.
+ * A guess would cause false violations and ignoring the value would hide real ones, so a value that says more is refused.
+ */
+import { type History, NEMESIS, OK } from './history/history.ts'
+import { NotInModel, primitive, type Recorded, show } from './model.ts'
+
+/** Whether the result of an update says no more than that it happened: it is absent, the argument, true or "ok". */
+export const isAcknowledgement = (value: unknown, result: unknown): boolean =>
+  result === undefined ||
+  result === null ||
+  primitive(result) === primitive(value) ||
+  (result === true && value !== false) ||
+  (typeof result === 'string' && result.toLowerCase() === 'ok')
+
+/** The same for a compare-and-set, which may also report that it saw the expected value: `[from, to, from]`. */
+export const isCasAcknowledgement = (pair: readonly unknown[], result: unknown): boolean =>
+  isAcknowledgement(pair, result) || primitive(result) === primitive([pair[0], pair[1], pair[0]])
+
+export const describeOtherResult = (f: string, value: unknown, result: unknown): string =>
+  `${f} of ${show(primitive(value))} completed with ${show(primitive(result))}: expected the value of the invocation, or none`
+
+/** @throws NotInModel if an update succeeded with a result that the model would ignore */
+export const requireAcknowledgement = ({ f, outcome, value, result }: Recorded): void => {
+  if (outcome === 'ok' && !isAcknowledgement(value, result))
+    throw new NotInModel(describeOtherResult(f, value, result))
+}
+
+/**
+ * The same for all operations of a history that have one of these names. O(n).
+ * @param isUnderstood accepts further results
+ * @throws NotInModel
+ */
+export const requireAcknowledgements = (
+  history: History,
+  names: readonly string[],
+  isUnderstood?: (f: string, result: unknown) => boolean,
+): void => {
+  const { type, process, f, partner, value, index } = history.columns
+  const isUpdate = history.fs.map((name) => names.includes(name))
+  for (let end = 0; end < history.length; end++) {
+    if (type[end] !== OK || !isUpdate[f[end]!] || process[end] === NEMESIS) continue
+    const start = partner[end]!
+    if (value.isPlainlyEqual(start, end)) continue
+    const [name, given, result] = [history.fs[f[end]!]!, value.at(start), value.at(end)]
+    if (isUnderstood?.(name, result)) continue
+    const isCas = name === 'cas' && Array.isArray(given)
+    if (isCas ? isCasAcknowledgement(given, result) : isAcknowledgement(given, result)) continue
+    throw new NotInModel(`operation ${index[start]}: ${describeOtherResult(name, given, result)}`)
+  }
+}
+
+/** An argument of a delete may be a key or a condition, which the model would ignore. */
+export const describeDeleteArgument = (value: unknown): string =>
+  `delete of ${show(primitive(value))}: expected no value`

@@ -1,0 +1,72 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { type Limits, unlimited } from '../../../core/checker.ts'
+import { type EventInput, History } from '../../../core/history/history.ts'
+import { bruteForce, only } from '../../../testing/histories.ts'
+import { runsOf } from '../../../testing/runs.ts'
+import { type CollectionKind, collectionKinds } from '../../../testing/subjects-collections.ts'
+import { uniqueHistories } from '../../../testing/unique-collections.ts'
+import { linearizable } from '../index.ts'
+
+const seed = 20261226
+
+/** Four clients use a correct collection that grows to hundreds of elements. One peek may return an element from the middle. */
+const longHistory = ({ insert, remove, next }: CollectionKind, hasWrongPeek: boolean): History => {
+  const events: EventInput[] = []
+  const items: number[] = []
+  const open = new Map<number, EventInput>()
+  let wrong: number | undefined
+  const draws = fc.sample(fc.noBias(fc.nat(399)), { numRuns: 6000, seed })
+  draws.forEach((drawn, turn) => {
+    const process = drawn % 4
+    const completion = open.get(process)
+    if (completion !== undefined) {
+      events.push(completion)
+      open.delete(process)
+      return
+    }
+    const f = drawn < (turn < 3000 ? 220 : 100) ? insert : drawn < 320 ? remove : 'peek'
+    const value = f === insert ? (turn * 7919) % 10007 : null
+    let result = value ?? items[next(items)] ?? null
+    if (f === insert) items.push(value!)
+    if (f === remove) items.splice(next(items), 1)
+    if (f === 'peek' && hasWrongPeek && turn > 3000 && wrong === undefined) {
+      wrong = items.filter((item) => item !== result)[items.length >> 1]!
+      result = wrong
+    }
+    events.push({ process, type: 'invoke', f, value })
+    open.set(process, { process, type: 'ok', f, value: result })
+  })
+  return History.from([...events, ...open.values()])
+}
+
+/** Ends a search that grows exponentially. */
+const limits: Limits = { exceeded: (bytes) => (bytes > 50e6 ? 'memory' : undefined) }
+
+describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
+  const check = linearizable(kind.model)
+
+  test('gets the verdict of brute force, and a proof that violates by itself', () => {
+    const seen = { true: 0, false: 0 }
+    const histories = uniqueHistories(kind, 8, { wrong: 25, unknown: 10, peeks: 60 })
+    fc.assert(
+      fc.property(histories, (history) => {
+        const verdict = check(history, unlimited)
+        const expected = bruteForce(history, kind.model)
+        seen[`${expected}`]++
+        expect(verdict.valid).toBe(expected)
+        if (verdict.valid === false)
+          expect(bruteForce(only(history, verdict.anomalies[0].ops), kind.model)).toBe(false)
+      }),
+      { numRuns: runsOf(250), seed },
+    )
+    expect(Math.min(seen.true, seen.false)).toBeGreaterThan(12)
+  })
+
+  test('is decided when it holds hundreds of elements', () => {
+    expect(check(longHistory(kind, false), limits).valid).toBe(true)
+    const verdict = check(longHistory(kind, true), limits)
+    expect(verdict.valid === false && verdict.anomalies[0].ops.length).toBeLessThan(8)
+    expect(verdict.valid).toBe(false)
+  })
+})
