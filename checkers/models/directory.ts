@@ -1,4 +1,7 @@
-/** The names in a file system. Create and rename are atomic, and replace a file that has the name already. A delete succeeds also if there is no such file. */
+/**
+ * The names in a file system. Create and rename are atomic, and replace a file that has the name already. A delete may
+ * succeed also if there is no such file.
+ */
 import type { Key } from '../core/history/history.ts'
 import { type Model, NotInModel, type Recorded } from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'

@@ -106,7 +106,7 @@ export interface Subject<S> {
     call: Drawn,
   ) => { readonly state: S; readonly type: 'ok' | 'fail'; readonly value: unknown }
   /** A wrong answer to the call. */
-  readonly wrong: (call: Drawn, pick: number) => unknown
+  readonly wrong: (call: Drawn, pick: number, type: 'ok' | 'fail') => unknown
 }
 
 /** The subject, or the same where one key begins in another state. */
@@ -152,7 +152,7 @@ export const randomHistories = <S>(subject: Subject<S>, most: number): fc.Arbitr
           if (fate === 3 && !early) return { type: 'fail', value: call.value, error: 'refused' }
           if (fate < 4) return { type: 'info', value: call.value, error: 'timeout' }
           const { type, value } = effect()
-          return { type, value: fate < 8 ? wrong(call, pick) : value }
+          return { type, value: fate < 8 ? wrong(call, pick, type) : value }
         },
       })
       return History.from(events)

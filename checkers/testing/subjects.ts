@@ -23,8 +23,12 @@ export const casSubject: Subject<Value> = {
     if (state === from) return { state: to, type: 'ok', value: given }
     return { state, type: 'fail', value: to === 0 ? [from, to] : [from, to, state] }
   },
-  wrong: ({ f, value: given }, pick) =>
-    f === 'read' ? pick % 3 : f === 'cas' && pick < 50 ? [...(given as number[]), pick % 3] : given,
+  wrong: ({ f, value: given }, pick, type) =>
+    f === 'read'
+      ? pick % 3
+      : type === 'fail' && pick < 50
+        ? [...(given as number[]), pick % 3]
+        : given,
 }
 
 /** A register without compare-and-set. */

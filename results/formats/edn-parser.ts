@@ -4,9 +4,9 @@
  * `{"#tag": value}`. One pass and no copy: a million events go through here, nearly all of keywords, short numbers and vectors.
  */
 
-import { canonical } from '../../checkers/core/model.ts'
 import { fieldNames } from '../../checkers/shared/key-names.ts'
 import { makeConvertible } from './convertible.ts'
+import { sortElements, within } from './edn-collections.ts'
 import { parseNumber } from './edn-numbers.ts'
 import { characters, escapes, isSymbol, words } from './edn-words.ts'
 import { excerpt } from './format.ts'
@@ -382,20 +382,4 @@ export class EdnParser {
     const found = excerpt(this.source.text(place, Math.max(this.at, place + 1)))
     return this.source.error(place, `found ${found}: expected ${expected}`)
   }
-}
-
-/** `:_/a` in a map with a namespace has none. */
-const within = (space: string, name: string): string =>
-  name.startsWith('_/') ? name.slice(2) : name.includes('/') ? name : space + name
-
-/** The elements of a set in an order that depends on them alone, so that equal sets are equal lists. */
-const sortElements = (elements: unknown[]): unknown[] => {
-  if (elements.every((element) => typeof element === 'number'))
-    return elements.every((element, place) => place === 0 || elements[place - 1]! < element)
-      ? elements
-      : Array.from(Float64Array.from(elements).sort())
-  return elements
-    .map((element) => ({ element, text: canonical(element) }))
-    .sort((a, b) => (a.text < b.text ? -1 : 1))
-    .map(({ element }) => element)
 }

@@ -1,4 +1,4 @@
-/** What one call of a watch proves by itself: reports out of order, twice, too early, after a progress notice, or a notice that goes back. */
+/** What one call of a watch proves by itself: reports out of order, twice or too early, and wrong progress notices. */
 import type { Meter } from '../../shared/limits.ts'
 import { nameOf, type WatchCall } from './events.ts'
 

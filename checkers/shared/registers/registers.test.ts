@@ -63,11 +63,11 @@ describe('registers in columns', () => {
 
   test('refuse what registers do not have', () => {
     expect(() => registers(lines('0 invoke pop 1'), settings)).toThrow(
-      new NotInModel('operation 0: f "pop": expected read, write or cas'),
+      new NotInModel('operation 0: f "pop": expected read, write, cas or delete'),
     )
     expect(() => registers(lines('0 invoke cas 1'), settings)).toThrow(/cas of 1: expected \[from/)
     expect(() => registers(lines('0 invoke cas [1,2]'), { ...settings, cas: false })).toThrow(
-      'f "cas": expected read or write',
+      'f "cas": expected read, write or delete',
     )
   })
 })

@@ -373,7 +373,7 @@ test('a model that cannot read the history answers unknown with the operation', 
   const verdict = plugin.check(lines('0 invoke add 1', '0 ok add 1'), unlimited)
   expect(verdict).toMatchObject({
     valid: 'unknown',
-    reason: expect.stringContaining('operation 0: f "add": expected read, write or cas'),
+    reason: expect.stringContaining('operation 0: f "add": expected read, write, cas or delete'),
   })
 })
 

@@ -208,7 +208,7 @@ describe('it is unknown when', () => {
     ],
     'the operations are those of something else': [
       ['n1 0 invoke enqueue 1'],
-      'eventual cannot read this history: operation 0: f "enqueue": expected read, write or cas',
+      'eventual cannot read this history: operation 0: f "enqueue": expected read, write, cas or delete',
     ],
   }
   for (const [name, [text, reason]] of Object.entries(reasons))
