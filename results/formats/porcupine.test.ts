@@ -7,6 +7,7 @@ import type { History } from '../../checkers/core/history/history.ts'
 import casRegister, { configure } from '../../checkers/models/cas-register.ts'
 import kv from '../../checkers/models/kv.ts'
 import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
+import { sequential } from '../../checkers/strong-consistency/sequential/index.ts'
 import { only } from '../../checkers/testing/histories.ts'
 import { readHistory } from './read.ts'
 
@@ -28,6 +29,13 @@ describe('a Jepsen run against etcd', () => {
   const dropping = linearizable(configure({ failedCas: 'drop' }))
 
   test('is among 60 of them', () => expect(verdicts.length).toBe(60))
+
+  test('is found sequential without trying all subsets of its timed-out operations', () => {
+    const { history } = readHistory(join(folder, 'jepsen-etcd', 'etcd_000.log'))
+    const { valid, stats } = sequential(casRegister)(history, unlimited)
+    expect(valid).toBe(true)
+    expect(stats?.configurations).toBeLessThan(2000)
+  })
 
   for (const [file, expected] of verdicts)
     test(`${file} is judged ${expected}, with failed compare-and-sets and without`, () => {

@@ -131,7 +131,7 @@ export class SearchTurns<S, O> {
 
   run(): SequentialOutcome {
     const { program } = this
-    for (let budget = 1024; ; budget *= 4) {
+    for (let budget = STEP; ; budget *= 4) {
       for (const { part, search } of this.alone) {
         const outcome = this.goOn(search, budget)
         if (outcome === 'violation') return this.refuted((op) => program.object[op] === part)
@@ -139,8 +139,21 @@ export class SearchTurns<S, O> {
       this.alone = this.alone.filter(({ search }) => search.run(0) === 'undecided')
       const outcome = this.goOn(this.whole, budget)
       if (outcome === 'violation') return this.refuted(() => true)
-      if (outcome === 'valid') return { valid: true, stats: this.stats() }
+      if (outcome === 'valid' || (budget === STEP && this.findsFrugalOrder()))
+        return { valid: true, stats: this.stats() }
     }
+  }
+
+  /**
+   * Looks briefly for an order with few operations of unknown outcome. After a wrong choice, the whole search tries
+   * every subset of them before it goes back. An order that is found is legal; finding none proves nothing.
+   */
+  private findsFrugalOrder(): boolean {
+    if (!this.program.end.includes(NEVER)) return false
+    return [0, 1, 2].some((most) => {
+      const search = new SequentialSearch(this.program, () => true, most)
+      return this.goOn(search, 2 * STEP) === 'valid'
+    })
   }
 
   private goOn(

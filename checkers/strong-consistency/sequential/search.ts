@@ -29,13 +29,19 @@ export class SequentialSearch<S, O> {
   private readonly rank: Int32Array
   private readonly memo: Memo
   private remaining: number
+  private indeterminate = 0
   private outcome: Outcome = 'undecided'
   private begun = false
 
-  /** @param wanted whether an operation takes part in the search */
+  /**
+   * @param wanted whether an operation takes part in the search
+   * @param maxIndeterminate no operation of unknown outcome is chosen once so many are done. With a limit, the outcome
+   *   `violation` proves nothing.
+   */
   constructor(
     private readonly program: Program<S, O>,
     wanted: (op: number) => boolean,
+    private readonly maxIndeterminate = Number.POSITIVE_INFINITY,
   ) {
     const { end, keys, start } = program
     this.chains = program.chains
@@ -114,7 +120,8 @@ export class SequentialSearch<S, O> {
   /** The process whose next operation is possible and has the smallest rank above one; -1 if there is none. */
   private candidate(above: number): number {
     let best = -1
-    let least = NEVER
+    // The ranks of operations of unknown outcome are the highest.
+    let least = this.indeterminate < this.maxIndeterminate ? NEVER : NEVER - this.rank.length
     for (let chain = 0; chain < this.chains.length; chain++) {
       const op = this.next(chain)
       if (op < 0) continue
@@ -145,6 +152,7 @@ export class SequentialSearch<S, O> {
     this.stateAt[object] = machines[object]!.step(this.stateAt[object]!, classes.of[op]!)
     this.now[chain]!++
     if (end[op] !== NEVER) this.remaining--
+    else this.indeterminate++
     this.chainOf.push(chain)
   }
 
@@ -155,6 +163,7 @@ export class SequentialSearch<S, O> {
       this.stateAt[object[op]!] = this.previousState.pop()!
       this.now[this.chainOf.pop()!]!--
       if (end[op] !== NEVER) this.remaining++
+      else this.indeterminate--
     }
   }
 }
