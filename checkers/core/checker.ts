@@ -87,6 +87,8 @@ export interface Limits {
    * @param bytes what the checker's own tables hold at this moment
    */
   readonly exceeded: (bytes: number) => string | undefined
+  /** Nobody will read the proof of a violation, so the checker need not minimize it. */
+  readonly isProofUnread?: true
 }
 
 /** Limits that never end a check: for small histories and tests. */

@@ -26,7 +26,7 @@ export const noteAssumptions = async (
   if (verdict.valid !== false || choice?.model === undefined) return verdict
   const judgedBy = async (other: CheckerChoice): Promise<Verdict['valid']> => {
     const checkers = Object.values(await selectCheckers({ ...input, choice: other }))
-    const verdicts = checkers.map((check) => check(history, limits))
+    const verdicts = checkers.map((check) => check(history, { ...limits, isProofUnread: true }))
     // A vacuous check has no violation either.
     return worst(
       verdicts.map((one) => (one.valid === 'unknown' && one.code === 'vacuous' ? true : one.valid)),

@@ -24,10 +24,10 @@ export const inferInitialValue = (history: History): unknown => {
     if (event.process === 'nemesis') continue
     for (const [f, object, value] of accessesOf(event)) {
       const name = JSON.stringify(object ?? null)
+      if (changed.has(name)) continue
       const content = JSON.stringify([object ?? null, value])
       if (reads.includes(f)) {
-        if (event.type === 'ok' && !changed.has(name) && !written.has(content))
-          found.set(primitive(value), value)
+        if (event.type === 'ok' && !written.has(content)) found.set(primitive(value), value)
       } else if (event.type === 'ok' || !writes.includes(f)) changed.add(name)
       else written.add(content)
     }

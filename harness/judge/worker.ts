@@ -96,7 +96,7 @@ const runCheckers = async (
       : await withWitness(task.input, history, doubted, limits)
   say({ kind: 'verdict', verdict })
   const explained = await withExplanation(task, verdict, checkers, history)
-  say({ kind: 'verdict', verdict: explained })
+  if (explained !== verdict) say({ kind: 'verdict', verdict: explained })
   return { verdict: explained, replaces }
 }
 

@@ -25,15 +25,23 @@ const event = (line: string): RawEvent | undefined => {
   const { value, error } = valueAndError(line.slice(before.length), type === 'ok')
   return eventOf({
     process: process!.startsWith(':') ? process!.slice(1) : Number(process),
-    ...{ type, f, value, error },
+    type,
+    f,
+    value,
+    error,
   })
 }
+
+/** `nil`, a small integer or a pair of them: most values, and much faster to read than with the parser. */
+const PLAIN_VALUE = /^(?:nil|0|[1-9]\d{0,8}|\[(?:0|[1-9]\d{0,8}) (?:0|[1-9]\d{0,8})\])$/
 
 /** A value and what is printed behind it. An operation that was not ok may have its error in place of the value. */
 const valueAndError = (
   text: string,
   ok: boolean,
 ): { readonly value: unknown; readonly error?: string } => {
+  if (PLAIN_VALUE.test(text))
+    return { value: text === 'nil' ? null : JSON.parse(text.replace(' ', ',')) }
   parser.begin(sourceOf(`${text}\n`))
   let value: unknown
   try {

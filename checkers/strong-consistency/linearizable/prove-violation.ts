@@ -83,7 +83,7 @@ export const proveStaleRead = <S, O>(
   )
   const positions = getPositions(registers, all)
   const small = createProblem(readPart(history, model, name, positions), model)
-  if (!isMinimal(small, start[observer]!)) {
+  if (!limits.isProofUnread && !isMinimal(small, start[observer]!)) {
     const full = whole()
     const { part } = full
     const deepest = part.returns.findIndex((number) => part.end[number] === end[observer])
