@@ -24,7 +24,7 @@ for (const output of [process.stdout, process.stderr])
     if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error
   })
 
-const entry = new URL('../dist/harness/main.js', import.meta.url)
+const entry = new URL('../dist/packed/harness/main.js', import.meta.url)
 // A package comes built; a clone is built when it is first used.
 if (!existsSync(entry)) {
   console.error('schism: first use of this clone: installing its packages and building it')

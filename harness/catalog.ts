@@ -10,6 +10,7 @@ import { distance } from 'fastest-levenshtein'
 import type { CheckerPlugin } from '../checkers/core/checker.ts'
 import type { Model } from '../checkers/core/model.ts'
 import { UsageError } from './errors.ts'
+import { toRunningFile } from './packed.ts'
 import type { Fault } from './plugin/fault.ts'
 import type { Protocol } from './plugin/protocol.ts'
 import type { System } from './plugin/system.ts'
@@ -92,19 +93,31 @@ export const loadPlugIn = async <K extends keyof Catalog>(
 
 /** The file of one of schism's own plug-ins; undefined if there is none. */
 export const findPlugInFile = (kind: keyof Catalog, name: string): string | undefined =>
-  filesOf(kind, root).find((file) => file.name === name)?.path
+  ownFilesOf(kind).find((file) => file.name === name)?.path
 
 /**
  * Names of all plug-ins of one kind. Reads the files instead of importing them, because loading all drivers takes
  * half a second.
  */
 export const namesOf = (kind: keyof Catalog): readonly string[] =>
-  filesOf(kind, root).flatMap(({ name, path }) =>
+  ownFilesOf(kind).flatMap(({ name, path }) =>
     /^export (default\b|\{[^}]*\bas default\b)/m.test(readFileSync(path, 'utf8')) ? [name] : [],
   )
 
-const load = async <T>(path: string): Promise<T | undefined> =>
-  ((await import(pathToFileURL(path).href)) as { default?: T }).default
+const modules = new Map<string, Promise<{ readonly default?: unknown }>>()
+
+const load = async <T>(path: string): Promise<T | undefined> => {
+  if (!modules.has(path)) modules.set(path, import(pathToFileURL(toRunningFile(path)).href))
+  return (await modules.get(path)!).default as T | undefined
+}
+
+/** A check asks for several plug-ins per history, and scanning their folders takes longer than judging a small one. */
+const ownFiles = new Map<keyof Catalog, ReturnType<typeof scan>>()
+
+const ownFilesOf = (kind: keyof Catalog): ReturnType<typeof scan> => {
+  if (!ownFiles.has(kind)) ownFiles.set(kind, filesOf(kind, root))
+  return ownFiles.get(kind)!
+}
 
 const filesOf = (kind: keyof Catalog, from: string): ReturnType<typeof scan> => {
   const files = folders[kind].flatMap((folder) => scan(join(from, folder)))

@@ -14,11 +14,10 @@ import {
 } from '../results/outcome.ts'
 import { classifyError } from './classify-error.ts'
 import { colours } from './cli/colours.ts'
+import { COMPLETE } from './cli/command.ts'
 import { commandsFor } from './cli/commands.ts'
-import { completeWords } from './cli/complete.ts'
-import { COMPLETE } from './cli/completion.ts'
 import { replaceMaelstromOptions } from './cli/maelstrom-options.ts'
-import { createParser } from './cli/parser.ts'
+import { parsePlainArguments } from './cli/plain-arguments.ts'
 import { Interrupted } from './errors.ts'
 import { addPasswordsIn, addSecretVariables } from './secrets.ts'
 
@@ -52,23 +51,30 @@ const carryOut = async (
   const { guardOutput } = await import('./output-guard.ts')
   guardOutput()
   if (argv[0] === COMPLETE) {
+    const { completeWords } = await import('./cli/complete.ts')
     for (const word of await completeWords(argv.slice(1))) console.log(word)
     return [VALID]
   }
   const name = argv.find((word) => !word.startsWith('-'))
   if (argv.length === 0 || name === 'help' || (name === undefined && argv.includes('--help'))) {
-    const text = await (await import('./cli/overview.ts')).formatOverview()
+    const text = (await import('./cli/overview.ts')).formatOverview()
     if (argv.length > 0) console.log(text)
     else console.error(text)
     return [argv.length > 0 ? VALID : concludeWith('usage', 'expected a command')]
   }
   const known = argv[0] === '--version' ? [] : await commandsFor(name)
+  const [command] = known.length === 1 ? known : []
+  const words = replaceMaelstromOptions(argv)
+  const signal = interrupts.listen(command?.interrupted)
+  const plain = command && parsePlainArguments(command, words)
+  if (command && plain) return command.run(plain, signal)
+  const { createParser } = await import('./cli/parser.ts')
   // yargs answers these itself. Any other command line that runs no command has judged nothing.
   const isAnswered = argv.includes('--help') || argv[0] === '--version'
   let conclusions: readonly Conclusion[] = isAnswered ? [VALID] : []
-  const cli = createParser(replaceMaelstromOptions(argv), {
+  const cli = createParser(words, {
     known,
-    signal: interrupts.listen(known.length === 1 ? known[0]?.interrupted : undefined),
+    signal,
     done: (result) => {
       conclusions = result
     },

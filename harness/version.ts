@@ -1,7 +1,6 @@
 /** The location and version of schism's own package. */
 import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { fileURLToPath } from 'node:url'
 
 const isOurs = (folder: string): boolean => {
   try {
@@ -12,9 +11,7 @@ const isOurs = (folder: string): boolean => {
 }
 
 /** Works from source and from compiled code, which lie at different depths. */
-const folder = ['..', '../..']
-  .map((path) => fileURLToPath(new URL(path, import.meta.url)))
-  .find(isOurs)
+const folder = ['..', '../..'].map((path) => join(import.meta.dirname, path)).find(isOurs)
 
 export const version: string =
   folder === undefined

@@ -6,7 +6,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { defined } from './defined.ts'
-import { formatParameters, parameterValues, type RunParameters } from './run-parameters.ts'
+import { parameterValues } from './parameter-values.ts'
+import { formatParameters, type RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
 
 /** What some runs of one version showed. */

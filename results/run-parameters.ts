@@ -5,13 +5,7 @@
  *
  * To add a parameter, add an entry here and read `run.NAME` where it takes effect.
  */
-import { z } from 'zod'
-import {
-  describeExpected,
-  type OptionDeclaration,
-  type OptionValue,
-  parseOption,
-} from '../checkers/core/options.ts'
+import { type OptionDeclaration, type OptionValue, parseOption } from '../checkers/core/options.ts'
 
 /** Where a run takes place. `programs` and `hosts` follow from the system; the user chooses among the others. */
 export const clusterNames = ['docker', 'sim', 'vm', 'programs', 'hosts'] as const
@@ -199,37 +193,17 @@ type Table = typeof runParameters
 export type ParameterName = keyof Table
 export const parameterNames = Object.keys(runParameters) as readonly ParameterName[]
 
-type Stored<D extends OptionDeclaration> = D extends { readonly default: unknown }
-  ? z.ZodDefault<z.ZodType<OptionValue<D>, OptionValue<D>>>
-  : z.ZodExactOptional<z.ZodType<OptionValue<D>, OptionValue<D>>>
+type WithDefault = {
+  [Name in ParameterName]: Table[Name] extends { readonly default: unknown } ? Name : never
+}[ParameterName]
+type Declared<Names extends ParameterName> = { [Name in Names]: OptionValue<Table[Name]> }
 
-const makeSchema = (declaration: OptionDeclaration): z.ZodType => {
-  const error = `expected ${describeExpected(declaration)}`
-  if (declaration.type === 'choice') return z.enum(declaration.choices, { error })
-  if (declaration.type === 'text') return z.string({ error }).min(1, { error })
-  if (declaration.type === 'flag') return z.boolean()
-  const number = declaration.type === 'integer' ? z.int({ error }) : z.number({ error })
-  return number.min(declaration.min, { error }).max(declaration.max, { error })
-}
-
-const declaredShape = Object.fromEntries(
-  Object.entries<OptionDeclaration>(runParameters).map(([name, declaration]) => {
-    const schema = makeSchema(declaration)
-    const { default: usual } = declaration
-    return [name, usual === undefined ? schema.exactOptional() : schema.default(usual)]
-  }),
-) as { readonly [Name in ParameterName]: Stored<Table[Name]> }
-
-/** The parameters as files have them. Parsing fills in the defaults. */
-export const parameterValues = z.object({
-  ...declaredShape,
-  faults: z.array(z.string()).readonly().default([]),
-  cluster: z.enum(clusterNames).exactOptional(),
-  /** The types of the expected anomalies, separated by commas; empty for any. */
-  expect: z.string().exactOptional(),
-  seed: declaredShape.seed.unwrap(),
-})
-export type RunParameters = z.output<typeof parameterValues>
+/** The parameters as files have them; `parameter-values.ts` has the schema. */
+export type RunParameters = Declared<WithDefault | 'seed'> &
+  Partial<Declared<Exclude<ParameterName, WithDefault | 'seed' | 'faults' | 'cluster'>>> & {
+    faults: readonly string[]
+    cluster?: ClusterName
+  }
 
 type Parsed = { readonly value: unknown } | { readonly problem: string }
 

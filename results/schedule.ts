@@ -144,9 +144,6 @@ export const executedSchedule = z.object({
 })
 export type ExecutedSchedule = z.infer<typeof executedSchedule>
 
-/** The name of that file. */
-export const EXECUTED = 'executed.json'
-
 /** The schedule that does again what was done: real times and nodes; what had no effect is left out. */
 export const replayOf = ({ system, timeLimitS, executed }: ExecutedSchedule): Schedule => ({
   system,

@@ -23,7 +23,7 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
 import type { RunRecord, VerdictRecord } from './run.ts'
 
@@ -53,6 +53,16 @@ export const files = {
   /** The report as text, in runs whose history may have been removed. */
   summary: 'summary.txt',
 } as const
+
+/** The file that says what became of the fault schedule. */
+export const EXECUTED = 'executed.json'
+
+/** The file that makes a folder a finding. */
+export const FINDING_PLAN = 'plan.json'
+
+/** Whether a path is one of the files that schism writes into a run's folder. */
+export const isFileOfRun = (path: string): boolean =>
+  [...Object.values(files), EXECUTED].some((name) => name === basename(path))
 
 /** A run in a store. */
 export interface StoredRun {

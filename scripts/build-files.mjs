@@ -8,7 +8,7 @@ import { buildPage, pageFileNames } from '../dist/results/report/page-build.js'
 import { root } from './setup.mjs'
 
 for (const file of readdirSync(join(root, 'dist'), { recursive: true })) {
-  const stem = /^(.*?)(?:\.d\.ts|\.js)$/.exec(file)?.[1]
+  const stem = /^(?:packed\/)?(.*?)(?:\.d\.ts|\.js)$/.exec(file)?.[1]
   if (stem === undefined || file.includes('/page/')) continue
   const hasSource = ['.ts', '.tsx'].some((ending) => existsSync(join(root, stem + ending)))
   if (!hasSource) rmSync(join(root, 'dist', file))

@@ -180,7 +180,7 @@ const exportCheckers = ({ checkers }: Catalog): string => {
   )
   const named = [...checkers.keys()].map((name) => {
     const file = relative(join(folder, '..'), findPlugInFile('checkers', name)!)
-    return [`./checkers/${name}`, `./dist/${file.replace(/\.ts$/, '.js')}`]
+    return [`./checkers/${name}`, `./dist/packed/${file.replace(/\.ts$/, '.js')}`]
   })
   const exports = Object.fromEntries([...others, ...named])
   return `${JSON.stringify({ ...manifest, exports }, null, 2)}\n`

@@ -39,7 +39,7 @@ const bugs = readdirSync(folder)
 /** A copy of the built package in which one source file is patched. */
 const plant = (name) => {
   const copy = mkdtempSync(join(tmpdir(), 'schism-planted-'))
-  for (const part of ['bin', 'dist', 'package.json', 'systems'])
+  for (const part of ['bin', 'dist', 'package.json', 'scripts', 'systems'])
     cpSync(join(root, part), join(copy, part), { recursive: true })
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'))
   const patch = join(folder, `${name}.patch`)
@@ -49,6 +49,7 @@ const plant = (name) => {
     const built = join(copy, 'dist', file.replace(/\.ts$/, '.js'))
     writeFileSync(built, code.replaceAll(/(from\s*["'][^"']+)\.ts(["'])/g, '$1.js$2'))
   }
+  execFileSync(process.execPath, [join(copy, 'scripts/pack-modules.mjs')])
   return copy
 }
 

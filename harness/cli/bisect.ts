@@ -36,8 +36,6 @@ const options = {
 } as const
 
 export const bisectCommand = defineCommand({
-  command: 'bisect <run>',
-  describe: 'find the first release, image or git commit that shows the violation of a run',
   positional: recordedArgument,
   parameters: { image: 'as recorded' },
   options,

@@ -17,9 +17,6 @@ import { huntOptions, huntParameters, withHunt } from './hunt-options.ts'
 import { systemArgument } from './system-options.ts'
 
 export const campaignCommand = defineCommand({
-  command: 'campaign [system]',
-  describe:
-    'hunt until the time is over, group violations by cause, and notice when they are fixed',
   positional: systemArgument,
   parameters: { ...huntParameters, seed: 'the next one of the campaign' },
   options: {

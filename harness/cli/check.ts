@@ -15,6 +15,7 @@ import type { CheckerChoice, JudgeInput } from '../judge/input.ts'
 import { withReport } from '../judge/judge.ts'
 import { JudgePool } from '../judge/pool.ts'
 import type { Judged } from '../judge/worker.ts'
+import { delayMoreThreads } from './check-threads.ts'
 import { type Arguments, defineCommand, printJson, splitLists, warn } from './command.ts'
 import { findHistory, historyArgument } from './history-argument.ts'
 import {
@@ -81,8 +82,6 @@ const options = {
 type CheckArguments = Arguments<typeof positional & typeof options>
 
 export const checkCommand = defineCommand({
-  command: 'check <input..>',
-  describe: 'check recorded histories: runs, or history files from other tools',
   positional,
   options,
   examples: [
@@ -107,12 +106,14 @@ async function checkHistories(args: CheckArguments): Promise<readonly Conclusion
   if (args.witness && !args.json) throw new UsageError('--witness: only works with --json')
   const show = args.witness ? ('witness' as const) : undefined
   const how = { ...readOptionsOf(args), ...defined({ choice, show }) }
-  const inputs = args.input.map((text): JudgeInput => ({ path: findHistory(args, text), ...how }))
+  const paths = await Promise.all(args.input.map((text) => findHistory(args, text)))
+  const inputs = paths.map((path): JudgeInput => ({ path, ...how }))
   const threads = Math.min(inputs.length, availableParallelism())
   const output = args.json ? 'json' : args.quiet ? 'headline' : 'report'
   const limits = checkLimitsOf({ ...args, 'check-timeout': args['check-timeout'] ?? args.budget })
   const pool = new JudgePool(limits, output === 'json' ? 'verdict' : 'report', threads)
   const slots = new Slots(threads)
+  if (args.budget === undefined) delayMoreThreads(slots, threads, paths)
   const end = monotonicMs() + (args.budget ?? Number.POSITIVE_INFINITY)
   const check = async (input: JudgeInput, nth: number): Promise<Judged> => {
     // The first inputs have the whole budget, and later ones what is left of it.

@@ -20,8 +20,6 @@ import { parseOutputFormat, reportOptions } from './merge.ts'
 import { budgetOption } from './shared-options.ts'
 
 export const ciCommand = defineCommand({
-  command: 'ci [config]',
-  describe: 'run all tests of a configuration file and write reports for CI',
   positional: {
     config: {
       type: 'text',

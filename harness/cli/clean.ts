@@ -13,9 +13,6 @@ const options = {
 } as const
 
 export const cleanCommand = defineCommand({
-  command: 'clean',
-  describe:
-    'remove containers, networks and volumes that killed runs left behind, unused images, and snapshots',
   options,
   examples: [['clean', 'after a run was killed']],
   run: clean,

@@ -70,13 +70,19 @@ export type Arguments<O extends CommandOptions = Record<never, never>> = Values<
     readonly parameters: Partial<RunParameters>
   }
 
-export interface Command<
-  P extends CommandOptions = CommandOptions,
-  O extends CommandOptions = CommandOptions,
-> {
+/** A command's line in `schism --help`. */
+export interface CommandSummary {
   /** The name, followed by the positional arguments, such as `show <run>`. */
   readonly command: string
   readonly describe: string
+}
+
+export type Command = CommandSummary & CommandDefinition
+
+export interface CommandDefinition<
+  P extends CommandOptions = CommandOptions,
+  O extends CommandOptions = CommandOptions,
+> {
   readonly positional?: P
   readonly options?: O
   /** The parameters of a run that it accepts, each with a description of its default if that is not the usual one. */
@@ -90,8 +96,11 @@ export interface Command<
 
 /** Checks a command against its own options, and returns it under the general type. */
 export const defineCommand = <const P extends CommandOptions, const O extends CommandOptions>(
-  command: Command<P, O>,
-): Command => command as unknown as Command
+  command: CommandDefinition<P, O>,
+): CommandDefinition => command as unknown as CommandDefinition
+
+/** The first argument of a completion request, as in the scripts of yargs. */
+export const COMPLETE = '--get-yargs-completions'
 
 /** Replaces `-` (standard input or output) while yargs parses, because yargs would drop it. */
 export const DASH = '\u0000-'
@@ -110,11 +119,11 @@ const parameterGroups: Readonly<Partial<Record<ParameterName, keyof typeof optio
   expectAvailability: 'expectations',
 }
 
-const namesOfParameters = ({ parameters = {} }: Command) =>
+const namesOfParameters = ({ parameters = {} }: CommandDefinition) =>
   Object.keys(parameters) as readonly ParameterName[]
 
 /** All options of a command, its run parameters and the common ones included. */
-export const listOptions = (command: Command): CommandOptions => {
+export const listOptions = (command: CommandDefinition): CommandOptions => {
   const parameters = namesOfParameters(command).map((name) => {
     const { default: _, ...declaration }: CommandOption = runParameters[name]
     const usually = command.parameters![name] ?? describeDefault(runParameters[name])
@@ -166,7 +175,7 @@ export const toYargsModule = (
 })
 
 /** @throws UsageError naming the option, the value and what was expected */
-const parseArguments = (command: Command, given: Readonly<Record<string, unknown>>) => {
+export const parseArguments = (command: Command, given: Readonly<Record<string, unknown>>) => {
   const declared = { ...command.positional, ...command.options, ...commonOptions }
   const values = Object.entries<CommandOption>(declared).map(([name, option]) => {
     const texts = readTexts(given[name])

@@ -1,46 +1,138 @@
 /**
  * All commands. Each is loaded on demand, because container drivers take longer to load than most checks take to run.
  */
-import type { Command } from './command.ts'
+import type { Command, CommandDefinition, CommandSummary } from './command.ts'
 
-/** In the groups and the order of `schism --help`. */
-export const commandGroups = {
+interface Entry extends CommandSummary {
+  load(): Promise<CommandDefinition>
+}
+
+/** In the groups and the order of `schism --help`, which loads none of them. */
+export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
   'Test a system': {
-    test: async () => (await import('./test.ts')).testCommand,
-    hunt: async () => (await import('./hunt.ts')).huntCommand,
-    campaign: async () => (await import('./campaign.ts')).campaignCommand,
-    ci: async () => (await import('./ci.ts')).ciCommand,
-    check: async () => (await import('./check.ts')).checkCommand,
+    test: {
+      command: 'test [system]',
+      describe: 'run clients against a replicated system, inject faults, and check the history',
+      load: async () => (await import('./test.ts')).testCommand,
+    },
+    hunt: {
+      command: 'hunt [system]',
+      describe: 'search for bugs: execute many runs and minimize the first violation',
+      load: async () => (await import('./hunt.ts')).huntCommand,
+    },
+    campaign: {
+      command: 'campaign [system]',
+      describe:
+        'hunt until the time is over, group violations by cause, and notice when they are fixed',
+      load: async () => (await import('./campaign.ts')).campaignCommand,
+    },
+    ci: {
+      command: 'ci [config]',
+      describe: 'run all tests of a configuration file and write reports for CI',
+      load: async () => (await import('./ci.ts')).ciCommand,
+    },
+    check: {
+      command: 'check <input..>',
+      describe: 'check recorded histories: runs, or history files from other tools',
+      load: async () => (await import('./check.ts')).checkCommand,
+    },
   },
   'Investigate a violation': {
-    replay: async () => (await import('./replay.ts')).replayCommand,
-    shrink: async () => (await import('./shrink.ts')).shrinkCommand,
-    bisect: async () => (await import('./bisect.ts')).bisectCommand,
+    replay: {
+      command: 'replay <run>',
+      describe:
+        'execute a run, a finding or a known bug again; exits with 1 if it breaks the promise',
+      load: async () => (await import('./replay.ts')).replayCommand,
+    },
+    shrink: {
+      command: 'shrink <run>',
+      describe: 'minimize the violation of a run to a finding; exits with 1 like that run',
+      load: async () => (await import('./shrink.ts')).shrinkCommand,
+    },
+    bisect: {
+      command: 'bisect <run>',
+      describe: 'find the first release, image or git commit that shows the violation of a run',
+      load: async () => (await import('./bisect.ts')).bisectCommand,
+    },
   },
   'Look at runs': {
-    runs: async () => (await import('./runs.ts')).runsCommand,
-    show: async () => (await import('./show.ts')).showCommand,
-    diff: async () => (await import('./diff.ts')).diffCommand,
-    serve: async () => (await import('./serve.ts')).serveCommand,
+    runs: {
+      command: 'runs',
+      describe: 'list runs, newest first',
+      load: async () => (await import('./runs.ts')).runsCommand,
+    },
+    show: {
+      command: 'show <run>',
+      describe: 'print the report of a run; the exit code is that of its verdict',
+      load: async () => (await import('./show.ts')).showCommand,
+    },
+    diff: {
+      command: 'diff <run> <other>',
+      describe: 'compare two runs',
+      load: async () => (await import('./diff.ts')).diffCommand,
+    },
+    serve: {
+      command: 'serve',
+      describe: 'browse, compare and watch runs and campaigns in a browser, until Ctrl-C',
+      load: async () => (await import('./serve.ts')).serveCommand,
+    },
   },
   'Set up': {
-    init: async () => (await import('./init.ts')).initCommand,
-    list: async () => (await import('./list.ts')).listCommand,
-    doctor: async () => (await import('./doctor.ts')).doctorCommand,
-    clean: async () => (await import('./clean.ts')).cleanCommand,
-    completion: async () => (await import('./completion.ts')).completionCommand,
+    init: {
+      command: 'init [start]',
+      describe: 'write a working example for testing your own system',
+      load: async () => (await import('./init.ts')).initCommand,
+    },
+    list: {
+      command: 'list',
+      describe: 'list systems, workloads, faults, templates, checkers and models',
+      load: async () => (await import('./list.ts')).listCommand,
+    },
+    doctor: {
+      command: 'doctor',
+      describe: 'check what this machine can run, and how to fix the rest',
+      load: async () => (await import('./doctor.ts')).doctorCommand,
+    },
+    clean: {
+      command: 'clean',
+      describe:
+        'remove containers, networks and volumes that killed runs left behind, unused images, and snapshots',
+      load: async () => (await import('./clean.ts')).cleanCommand,
+    },
+    completion: {
+      command: 'completion <shell>',
+      describe: 'print a completion script for your shell',
+      load: async () => (await import('./completion.ts')).completionCommand,
+    },
   },
   'Work with other machines and tools': {
-    worker: async () => (await import('./worker.ts')).workerCommand,
-    merge: async () => (await import('./merge.ts')).mergeCommand,
-    convert: async () => (await import('./convert.ts')).convertCommand,
-    node: async () => (await import('./node.ts')).nodeCommand,
+    worker: {
+      command: 'worker',
+      describe: 'execute the runs of commands with --queue on this machine, until Ctrl-C',
+      load: async () => (await import('./worker.ts')).workerCommand,
+    },
+    merge: {
+      command: 'merge <folder..>',
+      describe: 'merge the reports of several "schism ci" shards',
+      load: async () => (await import('./merge.ts')).mergeCommand,
+    },
+    convert: {
+      command: 'convert <input>',
+      describe: 'convert a history to another format',
+      load: async () => (await import('./convert.ts')).convertCommand,
+    },
+    node: {
+      command: 'node <system>',
+      describe: 'run a reference system as a Maelstrom node, on standard input and output',
+      load: async () => (await import('./node.ts')).nodeCommand,
+    },
   },
 }
 
-export const commands: Readonly<Record<string, () => Promise<Command>>> = Object.assign(
-  {},
-  ...Object.values(commandGroups),
+export const commands: Readonly<Record<string, () => Promise<Command>>> = Object.fromEntries(
+  Object.values(commandGroups)
+    .flatMap((group) => Object.entries(group))
+    .map(([name, { load, ...summary }]) => [name, async () => ({ ...summary, ...(await load()) })]),
 )
 
 /** Loads the command with this name, or all commands if there is none. */

@@ -6,9 +6,8 @@
 import { resolve } from 'node:path'
 import { DEFAULT_STORE, listRuns, StoreError } from '../../results/store.ts'
 import { namesOf } from '../catalog.ts'
-import { type Command, listOptions } from './command.ts'
+import { COMPLETE, type Command, listOptions } from './command.ts'
 import { commandsFor } from './commands.ts'
-import { COMPLETE } from './completion.ts'
 import { createParser } from './parser.ts'
 
 /** Completes the last word; the first word is the program. */

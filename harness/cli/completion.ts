@@ -2,10 +2,7 @@
 
 import yargs from 'yargs'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { type Arguments, defineCommand, printJson } from './command.ts'
-
-/** The first argument of a completion request, as in the scripts of yargs. */
-export const COMPLETE = '--get-yargs-completions'
+import { type Arguments, COMPLETE, defineCommand, printJson } from './command.ts'
 
 const positional = {
   shell: {
@@ -17,8 +14,6 @@ const positional = {
 } as const
 
 export const completionCommand = defineCommand({
-  command: 'completion <shell>',
-  describe: 'print a completion script for your shell',
   positional,
   examples: [
     ['completion bash >> ~/.bashrc', 'for bash'],

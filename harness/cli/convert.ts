@@ -31,8 +31,6 @@ const options = {
 } as const
 
 export const convertCommand = defineCommand({
-  command: 'convert <input>',
-  describe: 'convert a history to another format',
   positional,
   options,
   examples: [
@@ -45,7 +43,7 @@ export const convertCommand = defineCommand({
 async function convert(
   args: Arguments<typeof positional & typeof options>,
 ): Promise<readonly Conclusion[]> {
-  const path = findHistory(args, args.input)
+  const path = await findHistory(args, args.input)
   const file = args.output
   const output = file === '-' ? undefined : file
   if (args.json && output === undefined)

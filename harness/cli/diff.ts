@@ -11,8 +11,6 @@ import { runArgument, storeOf, storeOption } from './shared-options.ts'
 const positional = { run: runArgument, other: runArgument }
 
 export const diffCommand = defineCommand({
-  command: 'diff <run> <other>',
-  describe: 'compare two runs',
   positional,
   options: storeOption,
   examples: [

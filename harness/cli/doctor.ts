@@ -8,8 +8,6 @@ import { checkQemu } from '../vm/qemu.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
 export const doctorCommand = defineCommand({
-  command: 'doctor',
-  describe: 'check what this machine can run, and how to fix the rest',
   examples: [['doctor', 'before the first run']],
   run: doctor,
 })

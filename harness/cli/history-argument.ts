@@ -1,9 +1,7 @@
 /** The argument of the commands that read a history: a file, standard input, or any run. */
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
-import { findingFiles } from '../../results/finding.ts'
-import { files } from '../../results/store.ts'
-import { findRunFolder, isFileOfRun } from '../replay/find-run.ts'
+import { FINDING_PLAN, files, isFileOfRun } from '../../results/store.ts'
 import type { Values } from './command.ts'
 import { storeOf, type storeOption } from './shared-options.ts'
 
@@ -13,12 +11,16 @@ export const historyArgument = {
 } as const
 
 /** The path of a file or a folder. What looks like a path stays as it is, and reading it reports what is wrong. */
-export const findHistory = (args: Values<typeof storeOption>, text: string): string => {
-  const name = basename(text)
-  const isBesideHistory =
-    name === findingFiles.plan || (isFileOfRun(text) && name !== files.history)
+export const findHistory = async (
+  args: Values<typeof storeOption>,
+  text: string,
+): Promise<string> => {
   const isPath = text === '-' || existsSync(text) || /[./]/.test(text.replace(/\/F\d+$/, ''))
-  return isPath && !(isBesideHistory && existsSync(text))
-    ? text
-    : findRunFolder(storeOf(args), text)
+  if (isPath && !(isBesideHistory(basename(text)) && existsSync(text))) return text
+  // Loaded only now, because it needs the schemas of all stored files.
+  const { findRunFolder } = await import('../replay/find-run.ts')
+  return findRunFolder(storeOf(args), text)
 }
+
+const isBesideHistory = (name: string): boolean =>
+  name === FINDING_PLAN || (isFileOfRun(name) && name !== files.history)

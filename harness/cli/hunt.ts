@@ -35,8 +35,6 @@ const options = {
 } as const
 
 export const huntCommand = defineCommand({
-  command: 'hunt [system]',
-  describe: 'search for bugs: execute many runs and minimize the first violation',
   positional: systemArgument,
   parameters: huntParameters,
   options,

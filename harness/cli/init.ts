@@ -25,8 +25,6 @@ const options = {
 } as const
 
 export const initCommand = defineCommand({
-  command: 'init [start]',
-  describe: 'write a working example for testing your own system',
   positional,
   options,
   examples: [

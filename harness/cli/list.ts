@@ -18,8 +18,6 @@ import { listWorkloadsWithClient } from '../run/choose-workload.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
 export const listCommand = defineCommand({
-  command: 'list',
-  describe: 'list systems, workloads, faults, templates, checkers and models',
   examples: [['list --json', 'for programs']],
   run: list,
 })

@@ -28,8 +28,6 @@ export const parseOutputFormat = (
 }
 
 export const mergeCommand = defineCommand({
-  command: 'merge <folder..>',
-  describe: 'merge the reports of several "schism ci" shards',
   positional: {
     folder: {
       type: 'text',

@@ -28,8 +28,6 @@ const options = {
 } as const
 
 export const nodeCommand = defineCommand({
-  command: 'node <system>',
-  describe: 'run a reference system as a Maelstrom node, on standard input and output',
   positional,
   options,
   examples: [['node raft', 'a linearizable key-value store, for the workload lin-kv']],

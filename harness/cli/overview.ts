@@ -1,5 +1,5 @@
 /** The text of `schism --help`. yargs can group options, but not commands. */
-import wrapAnsi from 'wrap-ansi'
+import { wrap } from '../../results/report/terminal.ts'
 import { commandGroups } from './commands.ts'
 
 const WIDTH = 100
@@ -12,20 +12,17 @@ const FOOT = [
     '130 interrupted',
 ]
 
-export const formatOverview = async (): Promise<string> => {
-  const groups = Object.entries(commandGroups).map(async ([heading, loaders]) => {
-    const commands = await Promise.all(Object.values(loaders).map((load) => load()))
-    const lines = commands.map(({ command, describe }) => {
-      const text = wrapAnsi(describe, WIDTH - NAME_WIDTH)
-      return (
-        `  ${command}`.padEnd(NAME_WIDTH) + text.replaceAll('\n', `\n${' '.repeat(NAME_WIDTH)}`)
-      )
+export const formatOverview = (): string => {
+  const groups = Object.entries(commandGroups).map(([heading, commands]) => {
+    const lines = Object.values(commands).map(({ command, describe }) => {
+      const text = wrap(describe, WIDTH - NAME_WIDTH).join(`\n${' '.repeat(NAME_WIDTH)}`)
+      return `  ${command}`.padEnd(NAME_WIDTH) + text
     })
     return [`${heading}:`, ...lines].join('\n')
   })
   return [
     'schism: injects faults into replicated systems and checks their consistency guarantees',
-    ...(await Promise.all(groups)),
-    ...FOOT.map((text) => wrapAnsi(text, WIDTH)),
+    ...groups,
+    ...FOOT.map((text) => wrap(text, WIDTH).join('\n')),
   ].join('\n\n')
 }

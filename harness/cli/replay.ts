@@ -36,8 +36,6 @@ const options = {
 } as const
 
 export const replayCommand = defineCommand({
-  command: 'replay <run>',
-  describe: 'execute a run, a finding or a known bug again; exits with 1 if it breaks the promise',
   positional: recordedArgument,
   parameters: {
     cluster: AS_RECORDED,

@@ -40,8 +40,6 @@ const options = {
 } as const
 
 export const runsCommand = defineCommand({
-  command: 'runs',
-  describe: 'list runs, newest first',
   options,
   examples: [
     ['runs --outcome violation', 'all runs with a violation'],

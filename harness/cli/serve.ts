@@ -41,8 +41,6 @@ const options = {
 } as const
 
 export const serveCommand = defineCommand({
-  command: 'serve',
-  describe: 'browse, compare and watch runs and campaigns in a browser, until Ctrl-C',
   options,
   examples: [
     ['serve', 'the runs in results/runs; open the address that it prints'],

@@ -18,8 +18,6 @@ import { runArgument, storeOf, storeOption } from './shared-options.ts'
 const positional = { run: runArgument }
 
 export const showCommand = defineCommand({
-  command: 'show <run>',
-  describe: 'print the report of a run; the exit code is that of its verdict',
   positional,
   options: storeOption,
   examples: [

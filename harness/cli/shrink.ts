@@ -12,8 +12,8 @@ import {
 } from '../../results/outcome.ts'
 import { readRun } from '../../results/read-run.ts'
 import { counted } from '../../results/report/text.ts'
-import { EXECUTED, executedSchedule } from '../../results/schedule.ts'
-import { files } from '../../results/store.ts'
+import { executedSchedule } from '../../results/schedule.ts'
+import { EXECUTED, files } from '../../results/store.ts'
 import { monotonicMs } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import { describeResult, type RunResult } from '../executor/executor.ts'
@@ -32,8 +32,6 @@ import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
 import { budgetOption, checkLimitsOf, minimizeOptions, storeOf } from './shared-options.ts'
 
 export const shrinkCommand = defineCommand({
-  command: 'shrink <run>',
-  describe: 'minimize the violation of a run to a finding; exits with 1 like that run',
   positional: recordedArgument,
   parameters: { cluster: 'where the run took place', image: 'as recorded' },
   options: {

@@ -17,8 +17,6 @@ import {
 import { loadGivenSystem, systemArgument, systemOptions } from './system-options.ts'
 
 export const testCommand = defineCommand({
-  command: 'test [system]',
-  describe: 'run clients against a replicated system, inject faults, and check the history',
   positional: systemArgument,
   parameters: Object.fromEntries(parameterNames.map((name) => [name, undefined])),
   options: {

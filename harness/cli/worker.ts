@@ -44,8 +44,6 @@ const options = {
 } as const
 
 export const workerCommand = defineCommand({
-  command: 'worker',
-  describe: 'execute the runs of commands with --queue on this machine, until Ctrl-C',
   options,
   examples: [
     [

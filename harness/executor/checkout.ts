@@ -1,13 +1,14 @@
 /** Checks out and builds commits of the repository in the working directory, in a temporary clone. */
 import { existsSync, realpathSync, symlinkSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
-import { execa } from 'execa'
 import { makeTempFolder, removeFolder } from '../cluster/docker/temp-folder.ts'
 import { EnvironmentError, messageOf, UsageError } from '../errors.ts'
 import type { Commit } from './executor.ts'
 
 /** @throws UsageError with git's own message */
 export const git = async (...args: readonly string[]): Promise<string> => {
+  // Loaded on demand, because most commands never run git.
+  const { execa } = await import('execa')
   const { failed, stdout, stderr, shortMessage } = await execa('git', args, { reject: false })
   if (!failed) return stdout
   throw new UsageError(`--commits: ${(stderr || shortMessage)!.split('\n')[0]}`)
@@ -45,6 +46,7 @@ export class Checkout {
 
 const runBuild = async (command: string, cwd: string, signal: AbortSignal): Promise<void> => {
   const options = { cwd, shell: true, all: true, reject: false, cancelSignal: signal } as const
+  const { execa } = await import('execa')
   const { failed, all, exitCode } = await execa(command, options)
   signal.throwIfAborted()
   if (!failed) return

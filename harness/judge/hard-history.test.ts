@@ -9,7 +9,7 @@ import type { CheckLimits } from './limits.ts'
 const root = join(import.meta.dirname, '..', '..')
 // Compiled, as workers are.
 const { JudgePool } = (await import(
-  join(root, 'dist', 'harness', 'judge', 'pool.js')
+  join(root, 'dist', 'packed', 'harness', 'judge', 'pool.js')
 )) as typeof import('./pool.ts')
 const folder = mkdtempSync(join(tmpdir(), 'schism-hard-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -3,7 +3,6 @@
 import { join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
 import { defined } from '../../results/defined.ts'
-import { isSavedFinding } from '../../results/finding.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import { consoleReport } from '../../results/report/console.ts'
 import type { NodeLog } from '../../results/report/log-excerpt.ts'
@@ -44,6 +43,7 @@ export const reportVerdict = async (
   const needsPage = reportMode === 'report' || judged.outcome !== 'valid'
   let verdict = judged
   let reportPath: string | undefined
+  const { isSavedFinding } = await import('../../results/finding.ts')
   // A finding is under version control, and has no logs from which to make a page.
   if (isStored && !isSavedFinding(folder))
     try {

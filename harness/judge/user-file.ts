@@ -13,6 +13,7 @@ import { findPlugInFile } from '../catalog.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { findDeclarationProblem } from '../options.ts'
+import { toRunningFile } from '../packed.ts'
 
 export const looksLikeFile = (word: string): boolean =>
   /[\\/]/.test(word) || /\.[cm]?[jt]s$/.test(word)
@@ -61,10 +62,11 @@ const textOf = async (path: string, file: string): Promise<string> => {
         'import.meta.dirname': JSON.stringify(dirname(file)),
         'import.meta.url': JSON.stringify(pathToFileURL(file).href),
       },
-      outside: async (name, from, find) =>
-        findOwnModule(name) ??
-        (await find(name, from)) ??
-        (await find(name, join(root, 'package.json'))),
+      outside: async (name, from, find) => {
+        const own = findOwnModule(name)
+        if (own !== undefined) return toRunningFile(own)
+        return (await find(name, from)) ?? find(name, join(root, 'package.json'))
+      },
     })
   } catch (error) {
     if (error instanceof BundleError) throw new UsageError(error.message)

@@ -1,12 +1,11 @@
 /** Finds the run that a user means. Every command that takes a RUN accepts the same things. */
 import { existsSync, statSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { resolveRun } from '../../results/archive/resolve.ts'
 import { listCampaignFolders, readCampaign } from '../../results/campaign.ts'
 import { findingFiles } from '../../results/finding.ts'
 import { type KnownBug, readKnownBugs } from '../../results/known-bug.ts'
-import { EXECUTED } from '../../results/schedule.ts'
-import { files, StoreError } from '../../results/store.ts'
+import { isFileOfRun, StoreError } from '../../results/store.ts'
 import { suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import { pathInPackage } from '../version.ts'
@@ -39,10 +38,6 @@ export const findRunArgument = (store: string, text: string): FoundRun => {
     throw new UsageError(`unknown run or bug ${JSON.stringify(text)}${suggestion(text, similar)}`)
   }
 }
-
-/** Whether a path is one of the files that schism writes into a run's folder. */
-export const isFileOfRun = (path: string): boolean =>
-  [...Object.values(files), EXECUTED].some((name) => name === basename(path))
 
 /** For commands that read a history. @throws UsageError for a known bug, which has none */
 export const findRunFolder = (store: string, text: string): string => {

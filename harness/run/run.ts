@@ -8,9 +8,10 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { EXECUTED, type ExecutedSchedule } from '../../results/schedule.ts'
+import type { ExecutedSchedule } from '../../results/schedule.ts'
 import {
   createRunFolder,
+  EXECUTED,
   files,
   HistoryLog,
   writeRun,

@@ -5,7 +5,9 @@ import { pathToFileURL } from 'node:url'
 import chalk from 'chalk'
 import { oneAtATime } from '../promises.ts'
 
-const built = pathToFileURL(join(import.meta.dirname, '../../dist/harness/command-line.js')).href
+const built = pathToFileURL(
+  join(import.meta.dirname, '../../dist/packed/harness/command-line.js'),
+).href
 
 export interface Ended {
   readonly exitCode: number

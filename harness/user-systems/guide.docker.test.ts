@@ -41,7 +41,7 @@ describe('the guide for a system of one’s own', () => {
     expect(installed).not.toMatch(/warn(?! install-scripts)/i)
     const own = join(folder, 'node_modules', 'schism')
     const names = readdirSync(own, { recursive: true, encoding: 'utf8' })
-    expect(names).toContain(join('dist', 'harness', 'main.js'))
+    expect(names).toContain(join('dist', 'packed', 'harness', 'main.js'))
     // Bundled libraries stay as their authors published them.
     const maps = names.filter((name) => name.endsWith('.map') && !name.startsWith('node_modules'))
     expect(maps).toEqual([])

@@ -48,7 +48,12 @@ const listUnneeded = (given: UserSystem, isBuiltIn: boolean): readonly (keyof Ca
 export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
   const { system: name, userSystem: given = name, variables = {}, workloadFile } = spec
   const system = typeof given === 'string' ? await loadPlugIn('systems', given) : undefined
-  const loaded = await loadCatalog(undefined, listUnneeded(given, system !== undefined))
+  const loaded = await loadCatalog(undefined, [
+    // Workloads import the checkers that they use.
+    'checkers',
+    'models',
+    ...listUnneeded(given, system !== undefined),
+  ])
   const catalog = system ? { ...loaded, systems: new Map([[given as string, system]]) } : loaded
   return resolveSystem(given, {
     catalog: await withOwnWorkloads(catalog, workloadFile === undefined ? [] : [workloadFile]),

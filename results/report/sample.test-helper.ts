@@ -9,8 +9,8 @@ import {
   HistoryBuilder,
 } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
+import { parameterValues } from '../parameter-values.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
-import { parameterValues } from '../run-parameters.ts'
 
 export interface Sample {
   readonly run: RunRecord

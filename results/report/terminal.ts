@@ -1,11 +1,28 @@
 /** Text for terminals: wrapped lines and aligned columns. Wide characters take two columns. */
+import { createRequire } from 'node:module'
 import chalk from 'chalk'
-import stringWidth from 'string-width'
-import wrapAnsi from 'wrap-ansi'
+
+const require = createRequire(import.meta.url)
+
+/** Characters of one column. Only text with others loads the libraries, which takes longer than a small check. */
+const NARROW = /^[ -~…→×µ–—]*$/
+
+const stringWidth = (text: string): number =>
+  NARROW.test(text)
+    ? text.length
+    : (require('string-width') as typeof import('string-width')).default(text)
 
 /** Breaks text into lines of at most `width` columns at spaces; longer words stay whole. */
-export const wrap = (text: string, width: number): readonly string[] =>
-  wrapAnsi(text, width).split('\n')
+export const wrap = (text: string, width: number): readonly string[] => {
+  if (!NARROW.test(text) || /^ | {2}| $/.test(text))
+    return (require('wrap-ansi') as typeof import('wrap-ansi')).default(text, width).split('\n')
+  const [first, ...words] = text.split(' ')
+  const lines = [first!]
+  for (const word of words)
+    if (lines.at(-1)!.length + 1 + word.length > width) lines.push(word)
+    else lines[lines.length - 1] += ` ${word}`
+  return lines
+}
 
 /** Blocks of lines with an empty line between them. */
 export const joinBlocks = (blocks: readonly (readonly string[])[]): string =>

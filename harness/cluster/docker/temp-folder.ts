@@ -2,7 +2,6 @@
 import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { execa } from 'execa'
 import { wallTime } from '../../clock.ts'
 import { findLiveness, ownController } from './controller.ts'
 
@@ -52,6 +51,7 @@ export const removeFolder = async (folder: string): Promise<void> => {
   const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '')
   const points = mounts.split('\n').map((line) => line.split(' ')[1] ?? '')
   const inside = points.filter((point) => point.startsWith(`${folder}/`)).toReversed()
-  for (const point of inside) await execa('umount', ['-l', point])
+  // execa is loaded only if it is needed, because every run comes here.
+  for (const point of inside) await (await import('execa')).execa('umount', ['-l', point])
   await rm(folder, { recursive: true, force: true })
 }

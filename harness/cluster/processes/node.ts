@@ -2,7 +2,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { execa } from 'execa'
 import type { Exit, Observation } from '../../../checkers/shared/fault-events.ts'
 import { type Clock, milliseconds, sleep } from '../../clock.ts'
 import type { Ending, ProcessState } from '../../plugin/capabilities/processes.ts'
@@ -140,7 +139,10 @@ export class ProgramNode {
     if (pid === undefined) return { state: 'gone', pid, cpuNs: undefined }
     const stat = await readFile(`/proc/${pid}/stat`, 'utf8').then(
       (text) => text.slice(text.lastIndexOf(')') + 2),
-      async () => (await execa('ps', ['-o', 'state=', '-p', `${pid}`], { reject: false })).stdout,
+      async () => {
+        const { execa } = await import('execa')
+        return (await execa('ps', ['-o', 'state=', '-p', `${pid}`], { reject: false })).stdout
+      },
     )
     return { state: /^\s*T/.test(stat) ? 'paused' : 'running', pid, cpuNs: undefined }
   }

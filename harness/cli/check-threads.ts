@@ -1,0 +1,28 @@
+/** When `schism check` uses more than one thread. */
+import { statSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
+import type { Slots } from '../executor/slots.ts'
+
+/** One thread usually checks this much within the delay. */
+const SMALL_BYTES = 2 ** 20
+const DELAY_MS = 2000
+
+/**
+ * Gives small files to one thread at first. Each thread loads and compiles the checkers again, which costs more than
+ * checking its share. A small history may still be hard, so the other threads join after a moment.
+ */
+export const delayMoreThreads = (slots: Slots, threads: number, paths: readonly string[]): void => {
+  const bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0)
+  if (threads > 1 && bytes <= SMALL_BYTES)
+    void slots.use(threads - 1, () => setTimeout(DELAY_MS, undefined, { ref: false }))
+}
+
+const sizeOf = (path: string): number => {
+  try {
+    const stats = statSync(path)
+    return stats.isFile() ? stats.size : Number.POSITIVE_INFINITY
+  } catch {
+    // Reading the file reports what is wrong.
+    return 0
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Reads a plain command line without yargs, which takes longer to load than Node takes to start. Anything else, such as
+ * a mistake, `--help` or an unusual spelling, is left to yargs. A test compares the two.
+ */
+import { parseArgs } from 'node:util'
+import {
+  type Command,
+  type CommandOption,
+  type CommandOptions,
+  listOptions,
+  parseArguments,
+} from './command.ts'
+
+type Given = Readonly<Record<string, readonly (string | boolean)[] | undefined>>
+
+/** Words that yargs treats in its own way: it removes quotes, gives `true` to a flag, and splits `-ab`. */
+const UNUSUAL = /^(|--|true|false|help)$|^-[^-].|^-\d|^-.*=($|["'-])|^["']/s
+
+/** Undefined if yargs must read the command line. @throws UsageError for an invalid value, as with yargs */
+export const parsePlainArguments = (command: Command, [name, ...words]: readonly string[]) => {
+  const [own, ...slots] = command.command.split(' ')
+  if (name !== own || words.some((word) => UNUSUAL.test(word))) return undefined
+  const options = listOptions(command)
+  const read = readWords(options, words)
+  const placed = read && placePositionals(slots, read.positionals)
+  if (read === undefined || placed === undefined) return undefined
+  const isPlain =
+    Object.entries(options).every(([key, option]) => fits(option, read.values[key])) &&
+    Object.entries(placed).every(
+      ([key, values]) => !(key in options) && hasChoices(command.positional?.[key], values),
+    )
+  return isPlain ? parseArguments(command, { ...read.values, ...placed }) : undefined
+}
+
+const readWords = (
+  options: CommandOptions,
+  args: string[],
+): { readonly values: Given; readonly positionals: readonly string[] } | undefined => {
+  const declared = Object.entries(options).map(([name, { type, alias }]) => [
+    name,
+    {
+      type: type === 'flag' ? 'boolean' : 'string',
+      multiple: true,
+      ...(alias?.length === 1 && { short: alias }),
+    },
+  ])
+  try {
+    const read = parseArgs({ args, options: Object.fromEntries(declared), allowPositionals: true })
+    return { values: read.values as Given, positionals: read.positionals }
+  } catch {
+    // yargs finds the same mistake, and words the message.
+    return undefined
+  }
+}
+
+/** @param slots such as `<run>`, `[system]` and `<input..>` @returns undefined for too few or too many words */
+const placePositionals = (
+  slots: readonly string[],
+  words: readonly string[],
+): Given | undefined => {
+  const left = [...words]
+  const placed: Record<string, readonly string[]> = {}
+  for (const slot of slots) {
+    const taken = left.splice(0, slot.includes('..') ? left.length : 1)
+    if (taken.length === 0 && slot.startsWith('<')) return undefined
+    placed[slot.replaceAll(/[<>[\].]/g, '')] = taken
+  }
+  return left.length === 0 ? placed : undefined
+}
+
+const fits = (option: CommandOption, values: Given[string]): boolean => {
+  if (values === undefined) return !option.isRequired
+  if (option.repeats === 'words' || option.mayBeBare) return false
+  // yargs merges or counts some repeated values.
+  if (values.length > 1 && option.repeats === undefined) return false
+  return hasChoices(option, values)
+}
+
+const hasChoices = (option: CommandOption | undefined, values: Given[string] = []): boolean =>
+  option?.type !== 'choice' || values.every((value) => option.choices.includes(String(value)))

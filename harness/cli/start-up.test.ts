@@ -1,0 +1,69 @@
+/** What commands load. Start-up time follows from it, and unlike time it is the same on every machine. */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+
+const root = join(import.meta.dirname, '../..')
+const folder = mkdtempSync(join(tmpdir(), 'schism-start-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+/** Runs the command. V8's coverage names every script that a thread has run, whether it was imported or required. */
+const listLoaded = (...args: readonly string[]) => {
+  const coverage = mkdtempSync(join(folder, 'coverage-'))
+  execFileSync(process.execPath, [join(root, 'bin/schism.mjs'), ...args], {
+    cwd: folder,
+    env: { ...process.env, NODE_V8_COVERAGE: coverage, FORCE_COLOR: '0' },
+    stdio: 'pipe',
+  })
+  const threads = readdirSync(coverage).map((name): { readonly url: string }[] => {
+    return JSON.parse(readFileSync(join(coverage, name), 'utf8')).result
+  })
+  const urls = threads.flat().map(({ url }) => url)
+  const packages = urls.flatMap((url) => /.*\/node_modules\/(@?[^/]+)/.exec(url)?.[1] ?? [])
+  const own = urls.filter((url) => url.includes('/dist/') && !url.includes('/node_modules/'))
+  return { threads: threads.length, packages: [...new Set(packages)].toSorted(), own }
+}
+
+const writeHistory = (name: string): string => {
+  const events = ['write', 'read'].flatMap((f) =>
+    ['invoke', 'ok'].map((type) => JSON.stringify({ process: 0, type, f, value: 1 })),
+  )
+  writeFileSync(join(folder, name), `${events.join('\n')}\n`)
+  return name
+}
+
+/** Piscina's optional package is there on some platforms only. */
+const withoutOptional = (packages: readonly string[]) =>
+  packages.filter((name) => name !== '@napi-rs')
+
+test('--help loads no command', () => {
+  const { packages, own } = listLoaded('--help')
+  expect(packages).toEqual(['chalk'])
+  expect(own.length).toBeLessThan(25)
+})
+
+test('check loads no schemas, no yargs and few files, and judges on a worker thread', () => {
+  const { threads, packages, own } = listLoaded('check', writeHistory('a.jsonl'))
+  expect(withoutOptional(packages)).toEqual(['chalk', 'fastest-levenshtein', 'piscina', 'shlex'])
+  expect(own.length).toBeLessThan(90)
+  expect(threads).toBe(2)
+})
+
+test('a simulation with your own workload loads no drivers, and no module a second time', () => {
+  const source = "export { default } from 'schism/workloads/register'\n"
+  writeFileSync(join(folder, 'mine.ts'), source)
+  const run = ['raft', '--cluster', 'sim', '--seed', '1', '--time-limit', '1']
+  const { packages, own } = listLoaded('test', ...run, '--workload', './mine.ts')
+  const large = ['dockerode', 'execa', 'fast-check', 'ioredis', 'undici', 'yaml', 'yargs']
+  expect(packages.filter((name) => large.includes(name))).toEqual([])
+  expect(own.filter((url) => !url.includes('/dist/packed/'))).toEqual([])
+  expect(own.length).toBeLessThan(300)
+})
+
+test('the package exports the modules that run', () => {
+  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const others = Object.values<string>(exports).filter((path) => !path.includes('/dist/packed/'))
+  expect(others).toEqual(['./package.json'])
+})

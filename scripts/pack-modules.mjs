@@ -1,0 +1,121 @@
+/**
+ * Makes `dist/packed/`, the copy of the compiled code that runs. Node takes about a millisecond to load a module, and a
+ * command needs hundreds, so modules that are always loaded together are joined into one file.
+ *
+ * Every module keeps its path there, and exists once: the file of a joined module only exports it again. So a user's
+ * plug-in shares all classes and state with schism. Packages stay outside. `harness/packed.ts` says how code finds files.
+ */
+import { readdirSync, rmSync } from 'node:fs'
+import { dirname, join, relative, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { rolldown } from 'rolldown'
+
+const dist = fileURLToPath(new URL('../dist', import.meta.url))
+const packed = join(dist, 'packed')
+
+/**
+ * What is loaded at one moment, with all its imports. Modules that belong to the same steps share a file, so no step
+ * loads more than it needs. More steps give more and smaller files.
+ */
+const steps = {
+  start: /^harness\/(command-line|uncaught)$/,
+  // Apart from `start`, because chalk must be loaded after the command line has chosen the colours.
+  output: /^harness\/(output-guard|cli\/overview)$/,
+  check: /^harness\/cli\/check$/,
+  judge: /^harness\/judge\/worker$/,
+  report: /^harness\/judge\/report$/,
+  search: /^checkers\/strong-consistency\/linearizable\/(index|witness)$/,
+  levels: /^checkers\/weak-consistency\/spectrum\//,
+  stored: /^(harness\/judge\/plan-workload|results\/(read-run|finding|report\/(html|node-logs)))$/,
+  workloads: /^(workloads\/.*|harness\/index)$/,
+  run: /^(harness\/executor\/job-runner|nemesis\/.*)$/,
+}
+
+const nameOf = (file) => relative(dist, file).replaceAll(sep, '/').replace(/\.js$/, '')
+
+const files = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
+  .flatMap((folder) =>
+    readdirSync(join(dist, folder), { recursive: true }).map((file) => join(dist, folder, file)),
+  )
+  .filter((file) => file.endsWith('.js') && !/\/(page|testing)\//.test(nameOf(file)))
+  .toSorted()
+
+/** The entry points of processes and threads, and what a loaded module may be asked for: a plug-in, or a dynamic import. */
+const isEntry = ({ importers, dynamicImporters, exports }) =>
+  importers.length === 0 || dynamicImporters.length > 0 || exports.includes('default')
+
+/**
+ * File → the steps that load it. Among the modules that belong to no step, each entry is a step of its own. A module's
+ * imports belong to all its steps, so the joined files never import each other in a cycle.
+ */
+const findSteps = (infoOf) => {
+  const stepsOf = new Map()
+  const add = (step, first, isWanted) => {
+    const loaded = new Set(first)
+    for (const file of loaded) {
+      stepsOf.set(file, [...(stepsOf.get(file) ?? []), step])
+      for (const next of infoOf(file).importedIds) if (isWanted.has(next)) loaded.add(next)
+    }
+  }
+  for (const [step, pattern] of Object.entries(steps)) {
+    const first = files.filter((file) => pattern.test(nameOf(file)))
+    if (first.length === 0) throw new Error(`no module matches ${pattern}`)
+    add(step, first, new Set(files))
+  }
+  const rest = new Set(files.filter((file) => !stepsOf.has(file)))
+  for (const file of rest) if (isEntry(infoOf(file))) add(nameOf(file), [file], rest)
+  return stepsOf
+}
+
+/** File → the name of the joined file, which is that of its first module. */
+const joinedNames = new Map()
+
+const schism = {
+  name: 'schism',
+  // All output files are in one folder, whatever folder their modules come from.
+  transform: {
+    filter: { code: 'import.meta.' },
+    handler: (code, file) => {
+      const url = (path) => `new URL(${JSON.stringify(path)}, import.meta.url)`
+      const path = (to) => `toPath(${url(`../../${relative(dist, to).replaceAll(sep, '/')}`)})`
+      const places = {
+        url: `${url(`../${nameOf(file)}.js`)}.href`,
+        filename: path(file),
+        dirname: path(dirname(file)),
+      }
+      const replaced = code.replaceAll(
+        /(?<!['"`])import\.meta\.(url|filename|dirname)/g,
+        (_, place) => places[place],
+      )
+      return `import { fileURLToPath as toPath } from 'node:url'\n${replaced}`
+    },
+  },
+  buildEnd() {
+    const groups = new Map()
+    for (const [file, all] of findSteps((file) => this.getModuleInfo(file)))
+      groups.set(all.join(), [...(groups.get(all.join()) ?? []), file])
+    for (const group of [...groups.values()].filter(({ length }) => length > 1))
+      for (const file of group) joinedNames.set(file, nameOf(group[0]).replaceAll('/', '-'))
+  },
+}
+
+const build = await rolldown({
+  input: Object.fromEntries(files.map((file) => [nameOf(file), file])),
+  platform: 'node',
+  external: (name, from) => from !== undefined && !name.startsWith('.'),
+  preserveEntrySignatures: 'allow-extension',
+  plugins: [schism],
+  checks: { ineffectiveDynamicImport: false, pluginTimings: false },
+})
+rmSync(join(packed, 'joined'), { recursive: true, force: true })
+await build.write({
+  dir: packed,
+  format: 'esm',
+  chunkFileNames: 'joined/[name].js',
+  comments: false,
+  minifyInternalExports: false,
+  codeSplitting: {
+    includeDependenciesRecursively: false,
+    groups: [{ debugName: 'steps', name: (file) => joinedNames.get(file) }],
+  },
+})
