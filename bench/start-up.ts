@@ -1,0 +1,79 @@
+/**
+ * `npm run bench -- start-up [FOLDER]`: whole processes, as a user starts them, against a bare start of Node. FOLDER has
+ * Porcupine's logs of etcd; absent: those in the corpus. The commands take turns, so a busy machine slows all alike.
+ */
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { median, table, writeLines } from './measure.ts'
+
+const ROUNDS = 9
+
+interface Case {
+  readonly name: string
+  readonly argv: readonly string[]
+  /** How many times as long as `node -e 0` it may take. */
+  readonly goal?: number
+}
+
+const bin = join(import.meta.dirname, '../../bin/schism.mjs')
+const folder = mkdtempSync(join(tmpdir(), 'schism-bench-'))
+
+const writeSmallHistory = (): string => {
+  const path = join(folder, 'small.jsonl')
+  writeLines(path, (write) => {
+    for (let value = 0; value < 25; value++)
+      for (const f of ['write', 'read'])
+        for (const type of ['invoke', 'ok']) write(JSON.stringify({ process: 0, type, f, value }))
+  })
+  return path
+}
+
+const listEtcdCases = (from: string): readonly Case[] => {
+  const logs = readdirSync(from)
+    .map((name) => join(from, name))
+    .filter((path) => path.endsWith('.log') && statSync(path).size > 0)
+  const name = `check, ${logs.length} etcd logs`
+  const verdicts = [bin, 'check', '--model', 'cas-register', '--json', ...logs]
+  return [
+    { name: `${name}, verdicts and proofs`, argv: verdicts, goal: 5 },
+    { name: `${name}, reports with all levels`, argv: [bin, 'check', ...logs] },
+  ]
+}
+
+const simulation = ['raft', '--cluster', 'sim', '--seed', '1', '--time-limit', '1']
+const etcd =
+  process.argv[3] ?? join(import.meta.dirname, '../../corpus/histories/porcupine/jepsen-etcd')
+const cases: readonly Case[] = [
+  { name: 'node -e 0', argv: ['-e', '0'] },
+  { name: '--help', argv: [bin, '--help'], goal: 4 },
+  { name: 'check, one small history', argv: [bin, 'check', writeSmallHistory()], goal: 4 },
+  ...listEtcdCases(etcd),
+  { name: 'test, simulated second', argv: [bin, 'test', ...simulation, '--store', folder] },
+]
+
+/** Node does not tell the processor time of a child, so the shell measures. */
+const measure = ({ name, argv }: Case) => {
+  const script = 'TIMEFORMAT="%R %U %S"; time "$@" >/dev/null 2>&1'
+  const { status, stderr } = spawnSync('bash', ['-c', script, '-', process.execPath, ...argv], {
+    encoding: 'utf8',
+    env: { ...process.env, LC_ALL: 'C' },
+  })
+  if (status !== 0 && status !== 1) throw new Error(`${name}: exit code ${status}`)
+  const [wall, user, system] = stderr.split(' ').map((seconds) => Number(seconds) * 1000)
+  return { wall: wall!, cpu: user! + system! }
+}
+
+const rounds = Array.from({ length: ROUNDS }, () => cases.map(measure))
+rmSync(folder, { recursive: true })
+
+const rows = cases.map(({ name, goal }, at) => [
+  name,
+  ...(['wall', 'cpu'] as const).flatMap((kind) => [
+    median(rounds.map((round) => round[at]![kind])),
+    median(rounds.map((round) => round[at]![kind] / round[0]![kind])),
+  ]),
+  goal ?? '',
+])
+console.log(table(['', 'ms', 'times Node', 'processor ms', 'times Node', 'goal'], rows))
