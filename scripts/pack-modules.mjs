@@ -70,12 +70,16 @@ const findSteps = (infoOf) => {
 /** File → the name of the joined file, which is that of its first module. */
 const joinedNames = new Map()
 
+/** The modules that use `import.meta`. */
+const withPaths = new Set()
+
 const schism = {
   name: 'schism',
-  // All output files are in one folder, whatever folder their modules come from.
+  // These paths begin in `joined/`, so a module that has them goes there even if it is alone.
   transform: {
     filter: { code: 'import.meta.' },
     handler: (code, file) => {
+      withPaths.add(file)
       const url = (path) => `new URL(${JSON.stringify(path)}, import.meta.url)`
       const path = (to) => `toPath(${url(`../../${relative(dist, to).replaceAll(sep, '/')}`)})`
       const places = {
@@ -94,8 +98,9 @@ const schism = {
     const groups = new Map()
     for (const [file, all] of findSteps((file) => this.getModuleInfo(file)))
       groups.set(all.join(), [...(groups.get(all.join()) ?? []), file])
-    for (const group of [...groups.values()].filter(({ length }) => length > 1))
-      for (const file of group) joinedNames.set(file, nameOf(group[0]).replaceAll('/', '-'))
+    for (const group of groups.values())
+      if (group.length > 1 || withPaths.has(group[0]))
+        for (const file of group) joinedNames.set(file, nameOf(group[0]).replaceAll('/', '-'))
   },
 }
 
@@ -108,7 +113,7 @@ const build = await rolldown({
   checks: { ineffectiveDynamicImport: false, pluginTimings: false },
 })
 rmSync(join(packed, 'joined'), { recursive: true, force: true })
-await build.write({
+const { output } = await build.write({
   dir: packed,
   format: 'esm',
   chunkFileNames: 'joined/[name].js',
@@ -119,3 +124,6 @@ await build.write({
     groups: [{ debugName: 'steps', name: (file) => joinedNames.get(file) }],
   },
 })
+for (const { fileName, moduleIds } of output)
+  if (!fileName.startsWith('joined/') && moduleIds.some((file) => withPaths.has(file)))
+    throw new Error(`${fileName} uses import.meta outside joined/, where its paths are wrong`)
