@@ -5,7 +5,9 @@ import type { Slots } from '../executor/slots.ts'
 
 /** One thread usually checks this much within the delay. */
 const SMALL_BYTES = 2 ** 20
+/** Processor time, because more threads do not help on a busy machine. */
 const DELAY_MS = 2000
+const POLL_MS = 200
 
 /**
  * Gives small files to one thread at first. Each thread loads and compiles the checkers again, which costs more than
@@ -13,8 +15,13 @@ const DELAY_MS = 2000
  */
 export const delayMoreThreads = (slots: Slots, threads: number, paths: readonly string[]): void => {
   const bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0)
-  if (threads > 1 && bytes <= SMALL_BYTES)
-    void slots.use(threads - 1, () => setTimeout(DELAY_MS, undefined, { ref: false }))
+  if (threads > 1 && bytes <= SMALL_BYTES) void slots.use(threads - 1, waitForDelay)
+}
+
+const waitForDelay = async (): Promise<void> => {
+  const before = process.cpuUsage()
+  while (process.cpuUsage(before).user < DELAY_MS * 1000)
+    await setTimeout(POLL_MS, undefined, { ref: false })
 }
 
 const sizeOf = (path: string): number => {
