@@ -144,7 +144,7 @@ const resolvePlan = async (cluster: Cluster, plan: PartitionPlan): Promise<Parti
 }
 
 function plan(
-  { members, hasPrimaries, keepsClientLinks }: Topology,
+  { members, hasPrimaries, hasMaelstromFaults }: Topology,
   random: Random,
   nth: number,
 ): PartitionPlan {
@@ -161,6 +161,8 @@ function plan(
     { shape: 'deaf', targets: hasPrimaries ? 'primary' : one },
     { shape: 'mute', targets: hasPrimaries ? 'primary' : one },
   ]
+  // A short run has only one partition, and gossip finds a way around the shapes that come later.
+  if (nth === 0 && hasMaelstromFaults) return random.pick(shapes.slice(0, 2))
   if (hasPrimaries) shapes.push({ shape: 'isolate', targets: 'primary' })
   if (all.length >= 3) {
     const cut = 1 + Math.ceil((all.length - 1) / 2)
@@ -171,7 +173,7 @@ function plan(
   }
   // With three nodes the neighbours are all other nodes, and nothing would be cut.
   if (all.length >= 4) shapes.push({ shape: 'majorities-ring', order: all })
-  return random.pick(shapes.filter(({ shape }) => !keepsClientLinks || shape !== 'clients'))
+  return random.pick(shapes.filter(({ shape }) => !hasMaelstromFaults || shape !== 'clients'))
 }
 
 const listNames = (plan: Exclude<PartitionPlan, { targets: unknown }>): readonly string[] => {

@@ -13,6 +13,8 @@ export type ClusterName = (typeof clusterNames)[number]
 
 export const LARGEST_SEED = 2 ** 31 - 1
 
+export const MOST_NODES = 5000
+
 const clientPlacements = ['spread', 'pairs', 'together'] as const
 
 /** The number of the node that a client uses, counting only nodes that serve clients. */
@@ -90,7 +92,7 @@ export const runParameters = {
   nodes: {
     type: 'integer',
     min: 1,
-    max: 99,
+    max: MOST_NODES,
     summary: 'number of nodes',
     usually: "the system's own",
   },
@@ -112,7 +114,7 @@ export const runParameters = {
   },
   rate: {
     type: 'number',
-    min: 0.1,
+    min: 0,
     max: 1_000_000,
     summary: 'operations per second, for all clients together',
     default: 200,

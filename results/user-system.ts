@@ -28,6 +28,7 @@ export type ComposeSystem = z.infer<typeof composeSystem>
 export const programSystem = z.strictObject({
   program: z.string().describe('file, or command with its arguments'),
   workload: z.string().describe("the workload that it implements, by Maelstrom's name"),
+  nodeNames: z.string().exactOptional().describe('separated by commas; default: n0, n1 and so on'),
   name,
 })
 export type ProgramSystem = z.infer<typeof programSystem>
@@ -49,6 +50,7 @@ export type UserSystem = z.infer<typeof userSystem>
 /** The option for each field, in the order of a command. The workload is a parameter of the run. */
 export const systemOptionNames = {
   program: 'program',
+  nodeNames: 'node-names',
   hosts: 'hosts',
   compose: 'compose',
   envFiles: 'env-file',

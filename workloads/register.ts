@@ -10,7 +10,13 @@ import casRegister from '../checkers/models/cas-register.ts'
 import { stats } from '../checkers/run/stats.ts'
 import { boundedStaleness } from '../checkers/weak-consistency/bounded-staleness/index.ts'
 import { limit, perKey, type Stream, stream } from '../harness/generators/index.ts'
-import { defineWorkload, type Generator, type RegisterCall } from '../harness/index.ts'
+import {
+  defineWorkload,
+  type Generator,
+  type Plan,
+  type PlanContext,
+  type RegisterCall,
+} from '../harness/index.ts'
 import { settleOption } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'
 import { checkRegisters, planFinalReads } from './shared/registers.ts'
@@ -18,77 +24,88 @@ import { checkRegisters, planFinalReads } from './shared/registers.ts'
 /** How many values are written over and over with `--option values=few`. */
 const FEW = 5
 
+export const registerOptions = {
+  values: {
+    type: 'choice',
+    summary: 'unique: every written value is new; few: one of five values',
+    choices: ['unique', 'few'],
+    default: 'unique',
+  },
+  'threads-per-key': {
+    type: 'integer',
+    summary: 'client threads that share a key',
+    min: 1,
+    max: 10_000,
+    default: 5,
+    drawn: [2, 5, 12],
+  },
+  'ops-per-key': {
+    type: 'integer',
+    summary: 'operations on a key before its threads use a new one',
+    min: 1,
+    max: 1_000_000_000,
+    default: 150,
+  },
+  'reads-per-write': {
+    type: 'integer',
+    summary: 'reads for each write or compare-and-set',
+    min: 0,
+    max: 1_000_000_000,
+    default: 1,
+  },
+  'settle-ms': settleOption,
+  'stale-ms': {
+    type: 'integer',
+    summary:
+      'for promises below linearizable: how long after an overwrite a read may return the old value; 0: no limit',
+    unit: 'ms',
+    min: 0,
+    max: 600_000,
+    default: 0,
+  },
+} as const
+
+/** @param opening the first calls; the others are random */
+export const planRegisters = (
+  { random, options, level }: Context,
+  opening: State['opening'] = [],
+): Plan<RegisterCall> => {
+  const unique = options.values !== 'few'
+  const milliseconds = options['stale-ms']
+  const generator = perKey<RegisterCall>(options['threads-per-key'], (key) =>
+    limit(
+      options['ops-per-key'],
+      register({
+        stream: stream(random.fork(`key ${key}`).seed),
+        reads: options['reads-per-write'],
+        unique,
+        fresh: 1,
+        seen: 0,
+        opening: key === 0 ? opening : [],
+      }),
+    ),
+  )
+  return {
+    generator,
+    ...planFinalReads<RegisterCall>(level, options['settle-ms']),
+    checkers: {
+      ...checkRegisters(level, casRegister as Model),
+      ...(milliseconds > 0 && { 'bounded-staleness': boundedStaleness({ milliseconds }) }),
+      stats: stats({ needs: ['read', 'write', 'cas'] }),
+    },
+  }
+}
+
 export default defineWorkload({
   summary: 'independent registers with read, write and compare-and-set',
   client: 'register',
   safe: ['read'],
   promises: promiseTable.registers,
-  options: {
-    values: {
-      type: 'choice',
-      summary: 'unique: every written value is new; few: one of five values',
-      choices: ['unique', 'few'],
-      default: 'unique',
-    },
-    'threads-per-key': {
-      type: 'integer',
-      summary: 'client threads that share a key',
-      min: 1,
-      max: 10_000,
-      default: 5,
-      drawn: [2, 5, 12],
-    },
-    'ops-per-key': {
-      type: 'integer',
-      summary: 'operations on a key before its threads use a new one',
-      min: 1,
-      max: 1_000_000_000,
-      default: 150,
-    },
-    'reads-per-write': {
-      type: 'integer',
-      summary: 'reads for each write or compare-and-set',
-      min: 0,
-      max: 1_000_000_000,
-      default: 1,
-    },
-    'settle-ms': settleOption,
-    'stale-ms': {
-      type: 'integer',
-      summary:
-        'for promises below linearizable: how long after an overwrite a read may return the old value; 0: no limit',
-      unit: 'ms',
-      min: 0,
-      max: 600_000,
-      default: 0,
-    },
-  },
-  plan({ random, options, level }) {
-    const unique = options.values !== 'few'
-    const milliseconds = options['stale-ms']
-    const generator = perKey<RegisterCall>(options['threads-per-key'], (key) =>
-      limit(
-        options['ops-per-key'],
-        register({
-          stream: stream(random.fork(`key ${key}`).seed),
-          reads: options['reads-per-write'],
-          unique,
-          fresh: 1,
-          seen: 0,
-        }),
-      ),
-    )
-    return {
-      generator,
-      ...planFinalReads<RegisterCall>(level, options['settle-ms']),
-      checkers: {
-        ...checkRegisters(level, casRegister as Model),
-        ...(milliseconds > 0 && { 'bounded-staleness': boundedStaleness({ milliseconds }) }),
-        stats: stats({ needs: ['read', 'write', 'cas'] }),
-      },
-    }
-  },
+  options: registerOptions,
+  plan: (context) => planRegisters(context),
 })
+
+type Context = PlanContext<typeof registerOptions, keyof typeof promiseTable.registers>
 
 interface State {
   readonly stream: Stream
@@ -99,6 +116,8 @@ interface State {
   readonly fresh: number
   /** What the register was last seen to hold. */
   readonly seen: number
+  /** The kinds of the next calls, if they are not random. */
+  readonly opening: readonly RegisterCall['f'][]
 }
 
 /** Reads, and as many writes as compare-and-sets. */
@@ -110,14 +129,16 @@ const register = (state: State): Generator<RegisterCall> => ({
     const [kind, afterKind] = state.stream.int(0, readsInTwo + 1)
     const [few, rest] = afterKind.int(0, FEW - 1)
     const to = state.unique ? state.fresh : few
+    const drawn = kind < readsInTwo ? 'read' : kind === readsInTwo ? 'write' : 'cas'
+    const [f = drawn, ...opening] = state.opening
     const call: RegisterCall =
-      kind < readsInTwo
-        ? { f: 'read', value: null }
-        : kind === readsInTwo
-          ? { f: 'write', value: to }
-          : { f: 'cas', value: [state.seen, to] }
+      f === 'read'
+        ? { f, value: null }
+        : f === 'write'
+          ? { f, value: to }
+          : { f, value: [state.seen, to] }
     const fresh = call.f === 'read' ? state.fresh : state.fresh + 1
-    const next = register({ ...state, stream: rest, fresh })
+    const next = register({ ...state, stream: rest, fresh, opening })
     return { kind: 'call', call, at: context.time, thread, next }
   },
   update(_, event) {

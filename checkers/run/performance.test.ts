@@ -23,7 +23,7 @@ const history = History.from([
   ...[operation(0, 10), operation(100, 30), operation(200, 20), operation(300, 90, 'info')].flat(),
   observe(400, { kind: 'phase', phase: 'recovery' }),
   ...operation(500, 99),
-  observe(600, { kind: 'messages', all: 50, betweenServers: 40 }),
+  observe(600, { kind: 'messages', all: 60, betweenServers: 50 }),
 ])
 const met: Goals = { latencyMs: { p50: 20, max: 30 }, messagesPerOp: 10, availability: 0.75 }
 
@@ -35,6 +35,42 @@ test.each([
 ])('goals that the main phase just meets, except for %j', (goals, expected) => {
   const verdict = performanceWithin({ ...met, ...goals })(history, unlimited)
   expect(verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []).toEqual(expected)
+})
+
+/** 100 operations in one second, each of which takes 410 ms, with 30 messages for each. */
+const judgeOnHost = (late: object, goals: Partial<Goals>, rate = 100) => {
+  const operations = Array.from({ length: 100 }, (_, nth) => operation(nth, 410)).flat()
+  const events = [
+    ...operations.toSorted((a, b) => a.time! - b.time!),
+    observe(1000, { kind: 'messages', all: 3200, betweenServers: 3000, late }),
+    observe(1000, { kind: 'phase', phase: 'recovery' }),
+  ]
+  const requested = { rate, timeLimitS: 1, concurrency: 50, latencyMs: 100, timeoutMs: 5000 }
+  const all = { latencyMs: {}, messagesPerOp: undefined, availability: undefined, ...goals }
+  return performanceWithin({ ...all, requested })(History.from(events), unlimited)
+}
+
+test.each([
+  [{ meanMs: 1, maxMs: 9 }, { latencyMs: { p50: 409 } }, 100, false],
+  [{ meanMs: 5, maxMs: 9 }, { latencyMs: { p50: 400 } }, 100, 'unknown'],
+  [{ meanMs: 5, maxMs: 200 }, { latencyMs: { p50: 300 } }, 100, false],
+  [{ meanMs: 5, maxMs: 200 }, { latencyMs: { max: 300 } }, 100, 'unknown'],
+  [{ meanMs: 5, maxMs: 200 }, { messagesPerOp: 20 }, 100, false],
+  [{ meanMs: 5, maxMs: 200 }, { messagesPerOp: 20 }, 200, 'unknown'],
+  [{ meanMs: 1, maxMs: 9 }, { messagesPerOp: 20 }, 200, false],
+  [{ meanMs: 118, maxMs: 400 }, { messagesPerOp: 2 }, 100, 'unknown'],
+])(
+  'on a host that is late by %j, the goal %j at a rate of %i is %s',
+  (late, goals, rate, valid) => {
+    expect(judgeOnHost(late, goals, rate).valid).toBe(valid)
+  },
+)
+
+test('a valid run says if it had a lower rate or a higher latency than requested, and why', () => {
+  const punctual = { meanMs: 1, maxMs: 9 }
+  expect(judgeOnHost(punctual, {}).notes).toEqual([])
+  expect(judgeOnHost(punctual, {}, 500).notes![0]).toMatch(/^clients made 100 of .* 500 .*waiting/)
+  expect(judgeOnHost({ meanMs: 118, maxMs: 400 }, {}).notes![0]).toMatch(/too slow.* 118 ms late/)
 })
 
 test('a goal that was not measured is not met', () => {

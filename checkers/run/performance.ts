@@ -1,14 +1,17 @@
 /**
  * Whether a run meets goals for latency, messages per operation and availability, such as those of the Gossip Glomers
- * challenges. Only the operations of the main phase count. O(n log n).
+ * challenges. Latency and availability are those of the main phase. Messages are counted as in Maelstrom: all of them until the
+ * final reads have ended, for all operations until then. A goal that a slow host may have spoiled is unknown. O(n log n).
  */
-import type { Anomaly, Checker } from '../core/checker.ts'
-import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
+import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
+import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
-import { readObservations } from '../shared/fault-events.ts'
+import { findObservations } from '../shared/fault-events.ts'
 import { makeAnomaly } from '../shared/format.ts'
 import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
 import { isAnswer } from './availability.ts'
+import { findPhase } from './phases.ts'
+import { HostSpeed, type Requested } from './slow-host.ts'
 
 export interface Goals {
   /** By quantile (`p50`, `p99`, `max`), ms. */
@@ -17,89 +20,155 @@ export interface Goals {
   readonly messagesPerOp: number | undefined
   /** The share of operations that get an answer, 0 to 1. */
   readonly availability: number | undefined
+  /** Present if schism is the network, and so knows how well the host has kept up. */
+  readonly requested?: Requested | undefined
 }
+
+/** A goal that the run has missed. */
+interface Miss {
+  readonly anomaly: Anomaly
+  readonly isExcused: boolean
+}
+
+interface Limit {
+  readonly type: string
+  readonly what: string
+  readonly unit: string
+  readonly found: number | undefined
+  readonly most: number
+  isExcused(host: HostSpeed, found: number): boolean
+}
+
+type Numbers = Readonly<Record<string, number>>
 
 /** @param convergence a checker that measures `stableMs`. The goals for latency then apply to that, and not to operations. */
 export const performanceWithin =
   (goals: Goals, convergence?: Checker): Checker =>
   (history, limits) =>
     defineChecker('performance', () => {
-      const { stats: measured, unanswered, count } = measure(history)
+      const main = measureMainPhase(history)
       const stable = Object.entries(convergence?.(history, limits).stats ?? {}).filter(([name]) =>
         name.startsWith('stableMs.'),
       )
-      const stats = { ...measured, ...Object.fromEntries(stable) } as Readonly<
-        Record<string, number>
-      >
-      const reasons: string[] = []
-      const limit = (
-        type: string,
-        what: string,
-        found: number | undefined,
-        most: number | undefined,
-        unit = '',
-      ): Anomaly | undefined => {
-        if (most !== undefined && found === undefined) reasons.push(`${what} was not measured`)
-        return found! > most!
-          ? {
-              type,
-              summary: `${what} is ${found}${unit}: expected at most ${most}${unit}`,
-              ops: [],
-            }
+      const stats = {
+        ...summarizeQuantiles('latencyMs', main.latencies),
+        ...countMessages(history),
+        ...Object.fromEntries(stable),
+      } as Numbers
+      const host =
+        goals.requested && main.hasEnded
+          ? new HostSpeed(history, goals.requested, main.count, main.busyMs)
           : undefined
-      }
-      const [name, latency] = convergence
-        ? ['stableMs', 'stable latency']
-        : ['latencyMs', 'latency']
-      const { availability = 0 } = goals
-      const summary = `${unanswered.length} of ${count} operations failed or timed out: expected answers to ${100 * availability} %`
-      const anomalies = [
-        ...Object.entries(goals.latencyMs).map(([quantile, most]) =>
-          limit(
-            'too-slow',
-            `the ${latency} (${quantile})`,
-            stats[`${name}.${quantile}`],
-            most,
-            ' ms',
-          ),
-        ),
-        limit(
-          'too-many-messages',
-          'the number of messages per operation',
-          stats.messagesPerOp,
-          goals.messagesPerOp,
-        ),
-        (count - unanswered.length) / count < availability
-          ? makeAnomaly(history, 'unavailable', summary, unanswered.slice(0, 3))
-          : undefined,
+      const all = listLimits(goals, stats, convergence !== undefined)
+      const misses = [
+        ...all.flatMap((limit) => findMiss(limit, host) ?? []),
+        ...findUnavailable(history, main, goals, host),
       ]
-      return makeVerdict(anomalies, reasons, stats, undefined)
+      const unmeasured = all.filter(({ found }) => found === undefined)
+      return conclude(misses, unmeasured, stats, host)
     })(history, limits)
 
-const measure = (history: History) => {
-  const { type, process, partner, time } = history.columns
-  const observations = readObservations(history)
-  const end =
-    observations.find((one) => one.kind === 'phase' && one.phase === 'recovery')?.time ??
-    Number.POSITIVE_INFINITY
+const conclude = (
+  misses: readonly Miss[],
+  unmeasured: readonly Limit[],
+  stats: Numbers,
+  host: HostSpeed | undefined,
+): Verdict => {
+  const anomalies = misses.filter(({ isExcused }) => !isExcused).map(({ anomaly }) => anomaly)
+  if (anomalies.length === 0 && misses.length > 0) {
+    const missed = misses.map(({ anomaly }) => anomaly.summary).join('; ')
+    const reason = `${host!.describe()}. That may be why ${missed}`
+    return { valid: 'unknown', code: 'starved-host', reason, stats }
+  }
+  const reasons = unmeasured.map(({ what }) => `${what} was not measured`)
+  return { ...makeVerdict(anomalies, reasons, stats, undefined), notes: host?.listNotes() ?? [] }
+}
+
+const listLimits = (goals: Goals, stats: Numbers, isStable: boolean): readonly Limit[] => {
+  const [name, latency] = isStable ? ['stableMs', 'stable latency'] : ['latencyMs', 'latency']
+  const limits = Object.entries(goals.latencyMs).map(
+    ([quantile, most]): Limit => ({
+      type: 'too-slow',
+      what: `the ${latency} (${quantile})`,
+      unit: ' ms',
+      found: stats[`${name}.${quantile}`],
+      most,
+      isExcused: (host, found) => host.explainsLatency(quantile, found, most),
+    }),
+  )
+  const { messagesPerOp: most } = goals
+  if (most !== undefined)
+    limits.push({
+      type: 'too-many-messages',
+      what: 'the number of messages per operation',
+      unit: '',
+      found: stats.messagesPerOp,
+      most,
+      isExcused: (host, found) => host.explainsMessages(found, most),
+    })
+  return limits
+}
+
+const findMiss = (limit: Limit, host: HostSpeed | undefined): Miss | undefined => {
+  const { type, what, unit, found, most } = limit
+  if (found === undefined || found <= most) return undefined
+  const summary = `${what} is ${found}${unit}: expected at most ${most}${unit}`
+  const isExcused = host !== undefined && limit.isExcused(host, found)
+  return { anomaly: { type, summary, ops: [] }, isExcused }
+}
+
+const findUnavailable = (
+  history: History,
+  { count, unanswered }: ReturnType<typeof measureMainPhase>,
+  { availability = 0, requested }: Goals,
+  host: HostSpeed | undefined,
+): readonly Miss[] => {
+  const isTooMany = (failures: number): boolean => (count - failures) / count < availability
+  if (!isTooMany(unanswered.length)) return []
+  const summary = `${unanswered.length} of ${count} operations failed or timed out: expected answers to ${100 * availability} %`
+  const refused = unanswered.filter((at) => measureMs(history, at) < (requested?.timeoutMs ?? 0))
+  const isExcused = host?.explainsTimeouts === true && !isTooMany(refused.length)
+  return [
+    { anomaly: makeAnomaly(history, 'unavailable', summary, unanswered.slice(0, 3)), isExcused },
+  ]
+}
+
+const measureMs = ({ columns: { partner, time } }: History, position: number): number =>
+  partner[position] === NONE ? 0 : (time[partner[position]!]! - time[position]!) / 1e6
+
+/** The positions of the invocations of clients before a time, ns. */
+const listInvocations = (history: History, end: number): readonly number[] => {
+  const { type, process, time } = history.columns
+  const positions: number[] = []
+  for (let position = 0; position < history.length && time[position]! < end; position++)
+    if (type[position] === INVOKE && process[position] !== NEMESIS) positions.push(position)
+  return positions
+}
+
+const measureMainPhase = (history: History) => {
+  const end = findPhase(history, 'recovery')
   const latencies: number[] = []
   const unanswered: number[] = []
-  for (let position = 0; position < history.length && time[position]! < end; position++) {
-    if (type[position] !== INVOKE || process[position] === NEMESIS) continue
-    if (isAnswer(history, position))
-      latencies.push((time[partner[position]!]! - time[position]!) / 1e6)
+  let busyMs = 0
+  for (const position of listInvocations(history, end ?? Number.POSITIVE_INFINITY)) {
+    const tookMs = measureMs(history, position)
+    busyMs += tookMs
+    if (isAnswer(history, position)) latencies.push(tookMs)
     // The end of an interrupted run has cut operations off.
-    else if (Number.isFinite(end)) unanswered.push(position)
+    else if (end !== undefined) unanswered.push(position)
   }
   const count = latencies.length + unanswered.length
-  const messages = observations.find((one) => one.kind === 'messages')
-  const sent = messages?.kind === 'messages' &&
-    count > 0 && {
-      messages: messages.all,
-      ...Object.fromEntries(
-        Object.entries(messages.refusals ?? {}).map(([kind, times]) => [`refusals.${kind}`, times]),
-      ),
-      messagesPerOp: roundToThousandths(messages.betweenServers / count),
-    }
-  return { count, unanswered, stats: { ...summarizeQuantiles('latencyMs', latencies), ...sent } }
+  return { count, latencies, unanswered, busyMs, hasEnded: end !== undefined }
+}
+
+const countMessages = (history: History): Numbers => {
+  const messages = findObservations(history, 'messages').at(-1)
+  const operations = messages === undefined ? 0 : listInvocations(history, messages.time).length
+  if (messages === undefined || operations === 0) return {}
+  const refusals = Object.entries(messages.refusals ?? {})
+  return {
+    messages: messages.all,
+    ...Object.fromEntries(refusals.map(([kind, times]) => [`refusals.${kind}`, times])),
+    messagesPerOp: roundToThousandths(messages.betweenServers / operations),
+  }
 }

@@ -75,6 +75,12 @@ export interface Probe {
   readonly error?: string
 }
 
+/** How much later than planned the host has delivered messages. */
+export interface Lateness {
+  readonly meanMs: number
+  readonly maxMs: number
+}
+
 /** `value` of the nemesis' events about a fault; `f` is the fault's name. */
 export type FaultRecord =
   /** type `invoke`: about to be injected. `planned` is the plan, before roles were resolved. */
@@ -128,12 +134,20 @@ export type Observation =
   | { readonly kind: 'unrecovered'; readonly afterMs: number; readonly reason: string }
   /** In a simulation: the nodes exchanged messages without end, so that time stood still. */
   | { readonly kind: 'storm'; readonly events: number; readonly withinMs: number }
-  /** How many messages were sent in the main phase, and how many errors of each kind the services answered. */
+  /**
+   * How many messages were sent so far, and how many errors of each kind the services answered. A run records it after the main
+   * phase, and again after the final reads.
+   */
   | {
       readonly kind: 'messages'
       readonly refusals?: Readonly<Record<string, number>>
       readonly all: number
       readonly betweenServers: number
+      /** Since the start of the run, or since the last observation of this kind. */
+      readonly late?: Lateness
+      readonly loadPerCore?: number
+      /** The last read that a service has answered with an old value. */
+      readonly staleRead?: string
     }
   | Exit
   | Probe

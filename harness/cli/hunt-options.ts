@@ -43,7 +43,7 @@ export const huntParameters = {
   placement: DRAWN,
   faultIntervalS: DRAWN,
   cluster: 'sim for reference systems, otherwise docker',
-  timeLimitS: '10s; in containers 20s',
+  timeLimitS: '10s; in containers and for programs 20s',
   quietTimeS: 'a few seconds, which are added to the time limit',
   operationTimeoutMs: '2s',
   seed: '1',
@@ -57,7 +57,8 @@ export const huntOptions = {
   runs: runsOption,
   budget: {
     ...budgetOption,
-    usually: '60s; in containers 10m, in the vm 30m; none if the number of runs is given',
+    usually:
+      '60s; for programs 5m, in containers 10m, in the vm 30m; none if the number of runs is given',
   },
   ...executionOptions,
   ...storeOption,

@@ -66,6 +66,10 @@ export const systemOptions = {
     summary:
       "test a Maelstrom program: a file or a command; --bin and Maelstrom's other options work too",
   },
+  'node-names': {
+    ...text,
+    summary: 'with --program: names of the nodes, separated by commas; default: n0, n1 and so on',
+  },
   hosts: {
     ...text,
     summary: 'test servers that already run: HOST:PORT or NAME=HOST:PORT, separated by commas',
@@ -104,7 +108,7 @@ const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>
     'name',
     'ask-leader',
   ],
-  program: ['name'],
+  program: ['name', 'node-names'],
   hosts: ['client', 'name', 'ask-leader', 'fault-command', 'heal-command', 'evidence-command'],
 }
 
@@ -163,7 +167,7 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
   if (way === 'program') {
     const known = namesOf('programWorkloads').join(', ')
     const workload = demand(args.parameters.workload, `--workload and one of ${known}`)
-    return { program: args.program!, workload, ...defined({ name }) }
+    return { program: args.program!, workload, ...defined({ name, nodeNames: args['node-names'] }) }
   }
   const common = defined({ name, askLeader: args['ask-leader'] })
   if (way === 'hosts')

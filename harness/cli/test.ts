@@ -64,6 +64,9 @@ export const testCommand = defineCommand({
     const planNth = (nth: number) =>
       planRun({ ...request, seed: (request.seed + nth) % (LARGEST_SEED + 1) }, system.catalog)
     const run = planNth(0)
+    for (const fault of cluster === 'programs' ? (parameters.faults ?? []) : [])
+      if (run.nodes === 1 && !run.faults.includes(fault))
+        warn(`${fault} is left out: a single node has no links to other nodes`)
     const jobs = function* (): Generator<Job> {
       for (let nth = 0; nth < count; nth++) {
         const spec = planNth(nth)

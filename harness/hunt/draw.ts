@@ -20,7 +20,8 @@ import { random } from '../random.ts'
 import { backends } from '../run/backends.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.ts'
 import { planRun, SIMULATED_PROGRESS_MS } from '../run/plan.ts'
-import { hasPossiblePlan, listNeeds } from '../schedule/generate.ts'
+import { generateSchedule, hasPossiblePlan, listNeeds } from '../schedule/generate.ts'
+import { round } from '../schedule/times.ts'
 import { topologyOf } from '../schedule/topology.ts'
 import {
   drawSchedule,
@@ -53,6 +54,16 @@ const OPERATION_TIMEOUT_MS = 2000
 
 /** Length of a storm's faults in containers, s: real systems elect leaders after seconds. */
 const CONTAINER_STORM_S = { from: 0.5, to: 6 }
+
+/** The same for programs in a run of 20 s: their elections take up to 4 s, and their retries may go on for longer. */
+const PROGRAM_STORM_S = { from: 3, to: 10 }
+const PROGRAM_RUN_S = 20
+
+const findStormLengths = ({ cluster, timeLimitS }: Hunt): typeof CONTAINER_STORM_S => {
+  if (cluster !== 'programs') return CONTAINER_STORM_S
+  const scale = Math.min(1, timeLimitS / PROGRAM_RUN_S)
+  return { from: scale * PROGRAM_STORM_S.from, to: scale * PROGRAM_STORM_S.to }
+}
 
 /**
  * The faults that are possible for a system, in the simulation or in containers. A hunt changes versions only on request:
@@ -128,13 +139,15 @@ const drawFaults = (
     .map((name) => [name, find('fault', catalog.faults, name)] as const)
     .filter(([, fault]) => hasPossiblePlan(fault, topology))
   const isReal = hunt.cluster !== 'sim'
+  const plain = hunt.cluster === 'programs' && drawPlainRun(hunt, topology, seed, catalog)
+  if (plain) return { schedule: plain, lenientFaults: true }
   const drawn = drawSchedule({
     kind,
     faults: new Map(possible),
     templates: catalog.templates,
     topology,
     timeLimitS: hunt.timeLimitS,
-    ...(isReal && { stormS: CONTAINER_STORM_S }),
+    ...(isReal && { stormS: findStormLengths(hunt) }),
     areFaultsEven: chance.fork('weights').int(0, 1) === 1,
     random: random(seed).fork('nemesis'),
   })
@@ -143,6 +156,34 @@ const drawFaults = (
     // Overlapping faults may prevent each other from taking effect.
     lenientFaults: kind !== 'turns' || isReal,
   }
+}
+
+/** Two of three runs of a program have only the most useful fault of links, with Maelstrom's long episodes. */
+const drawPlainRun = (
+  hunt: Hunt,
+  topology: Topology,
+  seed: number,
+  catalog: Catalog,
+): Schedule | undefined => {
+  const chance = random(seed).fork('plain run')
+  const names =
+    hunt.faults ?? possibleFaults(hunt, find('system', catalog.systems, hunt.system), catalog)
+  const [best] = names
+    .map((name) => [name, find('fault', catalog.faults, name)] as const)
+    .filter(([, fault]) => fault.acts === 'links' && hasPossiblePlan(fault, topology))
+    .toSorted(([, a], [, b]) => (b.weight ?? 1) - (a.weight ?? 1))
+  if (best === undefined || chance.int(1, 3) === 1) return undefined
+  const { timeLimitS } = hunt
+  const faults = new Map([best])
+  // The first episode mostly comes late, because a program must have elected a leader before it can lose one.
+  const delayS = chance.int(0, 3) === 0 ? 0 : round(timeLimitS / 4)
+  const { episodes } = generateSchedule({
+    faults,
+    topology,
+    timeLimitS: timeLimitS - delayS,
+    random: chance,
+  })
+  return { episodes: episodes.map((one) => ({ ...one, at: round(one.at! + delayS) })) }
 }
 
 /** Other options may need another snapshot, so runs in the machine draw them only this often. */

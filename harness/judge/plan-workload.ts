@@ -9,6 +9,7 @@ import { processes } from '../../checkers/run/processes.ts'
 import { progressWithin } from '../../checkers/run/progress.ts'
 import { recovery } from '../../checkers/run/recovery.ts'
 import { forScript } from '../../checkers/run/script.ts'
+import type { Requested } from '../../checkers/run/slow-host.ts'
 import { withinTolerance } from '../../checkers/run/tolerance.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -49,6 +50,15 @@ export const planCheckersWithNotes = (run: RunRecord, workload: Workload): Plan[
   return { ...checkers, ...noteAllowed(promised, stronger, run.claim.model) }
 }
 
+const describeRequested = (run: RunRecord): Requested => ({
+  // A script has no rate to keep.
+  rate: run.schedule.calls === undefined ? run.rate : 0,
+  timeLimitS: run.timeLimitS,
+  concurrency: run.concurrency,
+  latencyMs: Number(run.options.latency ?? 0),
+  timeoutMs: run.operationTimeoutMs,
+})
+
 /** The workload's plan, which depends only on `run.json`. */
 export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const plan = planForPromise(run, workload, findJudgedPromise(run.claim))
@@ -60,12 +70,13 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     expectMessagesPerOp: messagesPerOp,
     expectAvailability: availability,
   } = run
+  const isProgram = run.cluster === 'programs'
   const goals = {
     latencyMs: parseLatencyGoals(expectLatency ?? '') ?? {},
     messagesPerOp,
     availability,
+    requested: isProgram ? describeRequested(run) : undefined,
   }
-  const isProgram = run.cluster === 'programs'
   const isMeasured = isProgram || (expectLatency ?? messagesPerOp ?? availability) !== undefined
   const performance = isMeasured
     ? performanceWithin(goals, isProgram ? plan.checkers.set : undefined)

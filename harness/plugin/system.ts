@@ -89,8 +89,8 @@ export interface System<O extends Options = Options> {
    * that. Absent: on a minority of the nodes with the same role.
    */
   readonly spareDisks?: number
-  /** Random faults leave the links between clients and nodes alone, if there are others. */
-  readonly keepsClientLinks?: true
+  /** Random faults are as in Maelstrom: they leave the links of clients alone, and partitions are long. */
+  readonly hasMaelstromFaults?: true
   /** The node's program. Enables the simulated cluster; containers run the same program. */
   program?(node: Peer, peers: readonly Peer[], options: OptionValues<O>): StartProgram
   readonly clients: Clients<O>

@@ -10,7 +10,7 @@ export interface Topology {
   /** The versions in the order of upgrades, and those with which the nodes start; absent: the version cannot change. */
   readonly versions?: { readonly steps: readonly string[]; readonly initial: readonly string[] }
   /** As in `System`. */
-  readonly keepsClientLinks?: true
+  readonly hasMaelstromFaults?: true
   /** How many nodes may lose their disks at a time, as in `System`. */
   readonly spareDisks?: number
 }

@@ -76,6 +76,8 @@ export interface Workload<
 export interface ProgramWorkload extends Workload {
   readonly claim: Claim
   readonly open: OpenClient
+  /** By the type of an answer: the fields of its own that Maelstrom allows. */
+  readonly answerFields: Readonly<Record<string, readonly string[]>>
   /** Requests that each node gets after `init`. */
   setUp?(nodes: readonly string[], options: OptionValues): readonly Body[]
 }

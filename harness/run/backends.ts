@@ -42,7 +42,7 @@ const programs: Backend = {
   isInMemory: false,
   cost: { overheadMs: 5000, speed: 1 },
   deadline: { overheadMs: 5 * MINUTE_MS, speed: 1 / 2 },
-  hunt: { budgetMs: 2 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 8 },
+  hunt: { budgetMs: 5 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },
 }
 
 export const backends: Readonly<Record<ClusterName, Backend>> = {

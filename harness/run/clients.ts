@@ -34,6 +34,10 @@ export const runClients = async (context: ClientsContext): Promise<Generator | u
 
 const runWorkload = async (context: ClientsContext): Promise<Generator> => {
   const { run, plan, clock, interpreter, injector, signal } = context
+  if (run.rate === 0) {
+    await sleep(clock, seconds(run.timeLimitS), signal)
+    return plan.generator
+  }
   const until = clock.now() + seconds(run.timeLimitS)
   const chance = stream(random(run.seed).fork('rate').seed)
   const generator = stagger(seconds(1 / run.rate), chance, plan.generator)

@@ -65,13 +65,14 @@ export class Ending {
 
   /** @param keys those that clients have used; absent: the run has failed, so it gets no final reads and no end */
   async run(keys?: readonly Key[]): Promise<void> {
-    const { recorder, environment, signal } = this.context
+    const { cluster, recorder, environment, signal } = this.context
     recorder.recordObservation({ kind: 'phase', phase: 'recovery' })
     const stopMeasuring = environment.origin && measureHostLoad(environment.clock)
     let serves = false
     try {
       const isReady = await this.recover()
       if (isReady && keys !== undefined) await this.readFinalState(keys)
+      if (cluster.countMessages !== undefined) recorder.recordObservation(cluster.countMessages())
       serves = isReady ? await this.probeService() : await this.probeEachNode()
       if (!serves && !signal.aborted) await this.recordLoggedErrors()
       if (isReady && keys !== undefined && !signal.aborted)

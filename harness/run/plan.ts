@@ -32,6 +32,9 @@ import { hideOptions } from './secret-options.ts'
 /** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
 export const SIMULATED_PROGRESS_MS = 4000
 
+/** Only programs run without clients: Maelstrom's tutorial does that to watch elections. */
+const LEAST_RATE = 0.1
+
 const host = {
   schism: version,
   node: process.version,
@@ -44,6 +47,8 @@ const host = {
 export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const parsed = parameterValues.safeParse(asked)
   if (!parsed.success) throw new UsageError(formatFirstIssue(parsed.error))
+  if (parsed.data.rate < LEAST_RATE && asked.cluster !== 'programs')
+    throw new UsageError(`--rate ${parsed.data.rate}: expected at least ${LEAST_RATE}`)
   const system = find('system', catalog.systems, asked.system)
   const request = hideOptions({ ...asked, ...parsed.data }, catalog)
   const { userSystem, variables = {}, cluster = 'docker', machine } = request
@@ -56,7 +61,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const nodes = request.nodes ?? system.sizes.default
   if (!system.sizes.allowed.includes(nodes))
     throw new UsageError(
-      `--nodes ${nodes}: ${request.system} runs with ${system.sizes.allowed.join(', ')} nodes`,
+      `--nodes ${nodes}: ${request.system} runs with ${formatSizes(system.sizes.allowed)} nodes`,
     )
   if (
     workload.needsPlan === true &&
@@ -107,6 +112,9 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     environment: host,
   }
 }
+
+const formatSizes = (sizes: readonly number[]): string =>
+  sizes.length > 9 && sizes.at(-1) === sizes.length ? `1 to ${sizes.length}` : sizes.join(', ')
 
 /** A command needs `--cluster` only if the system could also run elsewhere by default. */
 const withoutObviousCluster = (request: RunRequest, { program }: System): RunRequest => {

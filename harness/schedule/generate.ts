@@ -18,6 +18,10 @@ import { round } from './times.ts'
 const FAULT_S = { from: 6, to: 10 }
 const QUIET_S = { from: 4, to: 7 }
 
+const MAELSTROM_INTERVAL_S = 10
+/** In Maelstrom's schedule, an episode or a pause lasts at least this long, s. */
+const SHORTEST_S = 0.1
+
 /** One in this many episodes gets an overlapping episode, if another fault fits. */
 const OVERLAP_ONE_IN = 4
 
@@ -33,9 +37,40 @@ export interface ScheduleRequest {
 
 /** Generates as many episodes as fit into the time limit, at least one for each fault. @throws UsageError */
 export const generateSchedule = (request: ScheduleRequest): Schedule => {
+  const { topology } = request
+  const faults = new Map([...request.faults].filter(([, fault]) => hasTargets(fault, topology)))
+  const [first] = faults.values()
+  if (first === undefined) return { episodes: [] }
+  const alternates = topology.hasMaelstromFaults && faults.size === 1 && first.acts === 'links'
+  return (alternates ? alternate : takeTurns)({ ...request, faults })
+}
+
+/** Maelstrom never cuts a client from its node, so a single node has no link that a fault may affect. */
+const hasTargets = ({ acts }: Fault, { members, hasMaelstromFaults }: Topology): boolean =>
+  !(hasMaelstromFaults && members.length === 1 && acts === 'links')
+
+/**
+ * The schedule of Maelstrom, which is Jepsen's: the fault begins at once, each episode and each pause lasts from nothing to twice
+ * the interval, and only the time limit ends the last one. Programs that give up their retries fail only in such episodes.
+ */
+const alternate = (request: ScheduleRequest): Schedule => {
+  const { faults, timeLimitS, random } = request
+  const { intervalS = Math.min(MAELSTROM_INTERVAL_S, timeLimitS / 2) } = request
+  const [fault = ''] = faults.keys()
+  const planned = createPlanner(request)
+  const draw = (): number => round(Math.max(SHORTEST_S, 2 * intervalS * random.float()))
+  const episodes: PlannedEpisode[] = []
+  for (let at = 0; at === 0 || at + SHORTEST_S < timeLimitS; ) {
+    const length = Math.min(draw(), round(timeLimitS - at))
+    episodes.push({ at, for: length, fault, plan: planned(fault) })
+    at = round(at + length + draw())
+  }
+  return { episodes }
+}
+
+const takeTurns = (request: ScheduleRequest): Schedule => {
   const { faults, timeLimitS, random } = request
   const episodes: PlannedEpisode[] = []
-  if (faults.size === 0) return { episodes }
   // Short runs have shorter windows, so that every fault gets a turn.
   const meanS = (FAULT_S.from + FAULT_S.to) / 2
   const scale = Math.min(
@@ -109,7 +144,7 @@ const drawPlan = (
 
 /** Whether the fault has a valid plan for this cluster. A wipe, for example, needs a majority that stays. */
 export const hasPossiblePlan = (fault: Fault, topology: Topology): boolean =>
-  'plan' in drawPlan(fault, topology, stream(0), 0)
+  hasTargets(fault, topology) && 'plan' in drawPlan(fault, topology, stream(0), 0)
 
 /** A second episode within the time of the first; empty if no fault fits. */
 const overlappingEpisode = (

@@ -12,7 +12,7 @@ export const topologyOf = (system: System, nodes: number, version?: string): Top
     members,
     hasPrimaries: system.primaries !== undefined,
     hasMembership: system.membership !== undefined,
-    ...(system.keepsClientLinks && { keepsClientLinks: true }),
+    ...(system.hasMaelstromFaults && { hasMaelstromFaults: true }),
     ...(spareDisks === undefined ? {} : { spareDisks }),
     ...(upgrades === undefined ? {} : { versions: { steps: upgrades.steps, initial } }),
   }

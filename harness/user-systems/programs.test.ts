@@ -59,13 +59,13 @@ const run = async (program: string, words: string) => {
 
 test.each([
   ['unique-ids', '', 'duplicated'],
-  ['g-set', ' -o settle-ms=1', 'divergence|lost'],
+  ['g-set -o settle-ms=1', '', 'divergence|lost'],
   ['g-counter -o settle-ms=1', '', 'too-low'],
   ['pn-counter -o settle-ms=1', '', 'too-low|too-high'],
   ['lin-kv', '', 'stale-read|nonlinearizable'],
   ['txn-list-append', '', 'found by list-append'],
   ['txn-rw-register', '', 'found by rw-register'],
-  ['kafka', ' -o read-ms=300', 'inconsistent-offsets'],
+  ['kafka -o settle-ms=1', ' -o read-ms=300', 'inconsistent-offsets'],
 ])('%s: one node passes, and two that share nothing fail', async (workload, hurry, anomaly) => {
   const program = `${writeNode()} ${workload}`
   expect(await run(program, `-w ${workload} --node-count 1 --availability total`)).toMatch(
@@ -121,6 +121,13 @@ test.each([
     /^2 .*n0 answered none of its/,
   ],
   [
+    'has no name',
+    'console.log(JSON.stringify({ src: "", dest, body }))',
+    '',
+    /^253 .*"n0", as "src"/,
+  ],
+  ['adds a field', 'answer.more = 1', '', /^0 .*extra field 'more', which Maelstrom would refuse/],
+  [
     'refuses',
     'if (requests === 2) answer.type = "error"',
     ' --availability total',
@@ -137,9 +144,39 @@ test.each([
 })
 
 test('kafka: messages that no poll ever returns are a violation', async () => {
-  expect(await run(writeNode('answer.msgs = {}'), '-w kafka --nodes 1 -o read-ms=2000')).toMatch(
-    /^1 VIOLATION .*unseen/,
-  )
+  expect(
+    await run(writeNode('answer.msgs = {}'), '-w kafka --nodes 1 -o settle-ms=1 -o read-ms=2000'),
+  ).toMatch(/^1 VIOLATION .*unseen/)
+})
+
+test.each([
+  ['loses the messages of later keys', 'if (body.key > 20) delete map[body.key]', /^1 VIOLATION/],
+  [
+    'returns one message at a time, and knows no committed offsets',
+    `for (const log of Object.values(answer.msgs ?? {})) log.splice(1)
+     if (answer.offsets && requests % 2) Object.assign(answer, error(20))`,
+    /^0 VALID/,
+  ],
+])('kafka: a program that %s', async (_, mistake, expected) => {
+  const words = '-w kafka --nodes 1 --max-writes-per-key 3 -o settle-ms=1 -o read-ms=1000'
+  expect(await run(writeNode(mistake), words)).toMatch(expected)
+})
+
+test('messages before the final reads count, and a service does not answer an unknown type', async () => {
+  const late = `if (requests === 1) setTimeout(() => {
+    for (let nth = 0; nth < 100; nth++) console.log(JSON.stringify({ src: dest, dest: 'lin-kv', body: { type: 'error' } }))
+  }, 2000)`
+  const words = 'test -w g-set --nodes n1 --time-limit 1 -o settle-ms=3000 --json --bin'.split(' ')
+  await schism(...words, writeNode(late), 'g-set')
+  const read = (name: string) => readFileSync(join(cwd, 'results/runs/latest', name), 'utf8')
+  const operations = read('history.jsonl').match(/"invoke"/g)!.length
+  const { messagesPerOp } = JSON.parse(read('verdict.json')).checkers.performance.stats
+  expect(messagesPerOp).toBeCloseTo(100 / operations, 2)
+})
+
+test('a script whose interpreter is missing names it', async () => {
+  writeFileSync(join(cwd, 'script'), '#!/nowhere/cobol\n', { mode: 0o755 })
+  expect(await run('./script', '-w echo --nodes 1')).toMatch(/^253 .*interpreter \/nowhere\/cobol/)
 })
 
 test('a hunt prints a command that repeats its violation', async () => {
@@ -202,9 +239,9 @@ describe('the example in', () => {
       expect(readFileSync(join(cwd, file), 'utf8').split('\n').length).toBeLessThanOrEqual(60)
       for (const command of next.slice(0, -1)) await execa(command, { shell: true, cwd })
       const program = /--program (\S+)/.exec(next.at(-1)!)![1]!
-      expect(await run(program, '-w broadcast --nodes 2 -f loss --lenient-faults')).toMatch(
-        /set: valid/,
-      )
+      expect(
+        await run(program, '-w broadcast --nodes 2 -f loss --lenient-faults -o read-early=yes'),
+      ).toMatch(/set: valid/)
     },
   )
 })

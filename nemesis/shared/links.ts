@@ -147,5 +147,5 @@ export const planLinks = (topology: Topology, random: Random, nth: number): Link
     [{ from: one, to: other }],
     { of: [one], with: 'clients' },
   ]
-  return random.pick(choices.filter((links) => !topology.keepsClientLinks || !('with' in links)))
+  return random.pick(choices.filter((links) => !topology.hasMaelstromFaults || !('with' in links)))
 }

@@ -5,6 +5,7 @@
 import type { History, Operation } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly } from '../run.ts'
 import { lowerBound } from './numbers.ts'
+import { formatPoll, narrowPolls } from './polls.ts'
 import type { RunEvents } from './run-events.ts'
 import { duration, line, seconds, shown } from './text.ts'
 
@@ -29,7 +30,7 @@ export const proof = (
     .flatMap((index) => operationAt(history, index) ?? [])
   // The last operation is often the final read.
   const kept = all.length <= limit ? all : [...all.slice(0, limit - 1), ...all.slice(-1)]
-  const operations = kept.map((operation) => operationView(operation, width))
+  const operations = narrowPolls(kept).map((operation) => operationView(operation, width))
   // An anomaly such as a crash has a time instead of operations.
   const moment = anomaly.time === undefined ? [] : [anomaly.time]
   const first = Math.min(...moment, ...all.map(({ invoke }) => invoke.time))
@@ -111,6 +112,8 @@ export const operationCells = (
 
 /** A value; a transaction as its micro-operations: `append x 1 · r y [1]`. */
 const valueText = (value: unknown, width: number): string => {
+  const poll = formatPoll(value)
+  if (poll !== undefined) return line(poll, width)
   if (!Array.isArray(value) || value.length === 0 || !value.every(isMicroOperation))
     return shown(value, width)
   const each = Math.max(12, Math.floor(width / value.length))

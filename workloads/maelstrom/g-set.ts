@@ -1,18 +1,25 @@
 /** A grow-only set that converges. Half of the operations are reads, which measure when an element is on all nodes. */
 import { z } from 'zod'
 import { stats } from '../../checkers/run/stats.ts'
-import { iterateRandomly, milliseconds, stream, timeLimit } from '../../harness/generators/index.ts'
+import {
+  iterateRandomly,
+  later,
+  milliseconds,
+  stream,
+  timeLimit,
+} from '../../harness/generators/index.ts'
 import type { OpenClient, SetCall } from '../../harness/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import { checkSet, planFinalReads } from '../shared/sets.ts'
 import {
   afterFinalReads,
   defineProgramWorkload,
+  findWaitNs,
   LAST_ROUND_NS,
   listOf,
   openWith,
   promise,
-  settleOption,
+  settleOptions,
 } from './shared.ts'
 
 const read: SetCall = { f: 'read', value: null }
@@ -28,21 +35,22 @@ export const openSet = (type: string, one: string, all: string): OpenClient => {
   })
 }
 
-export default defineProgramWorkload<SetCall, typeof settleOption, keyof typeof promiseTable.set>({
+export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof promiseTable.set>({
   summary: 'a grow-only set: is every acknowledged element on every node in the end?',
   claim: promise('eventual', 'every acknowledged element reaches every node'),
   safe: ['read'],
   promises: promiseTable.set,
-  options: settleOption,
+  options: settleOptions,
   plan({ random, options, level }) {
-    const withinNs = milliseconds(options['settle-ms'])
-    const { observe, final } = planFinalReads(level, options['settle-ms'])
+    const withinMs = options['read-early'] ? options['settle-ms'] : 0
+    const { observe, final } = planFinalReads(level, withinMs)
     return {
       generator: iterateRandomly<number, SetCall>(stream(random.seed), 0, (draws, next) =>
-        draws.int(0, 1) === 0 ? [read, next] : [{ f: 'add', value: next }, next + 1],
+        // Even the shortest run has an add.
+        draws.int(0, 1) === 0 && next > 0 ? [read, next] : [{ f: 'add', value: next }, next + 1],
       ),
       observe,
-      final: timeLimit(withinNs + LAST_ROUND_NS, final),
+      final: later(findWaitNs(options), timeLimit(milliseconds(withinMs) + LAST_ROUND_NS, final)),
       checkers: { set: afterFinalReads(checkSet(level)), stats: stats({ needs: ['add', 'read'] }) },
     }
   },

@@ -1,18 +1,33 @@
 /**
- * The workload `log`. As in Maelstrom, a client commits what it has polled and asks for the committed offsets at each
- * assignment, but chooses by itself where to go on.
+ * Many short logs, judged by the checker `log`. As in Maelstrom, a client commits what it has polled and asks for the committed
+ * offsets at each assignment, but chooses by itself where to go on.
  */
 import { z } from 'zod'
 import type { Operation } from '../../checkers/core/history/history.ts'
+import { log } from '../../checkers/data-types/log/index.ts'
+import { findPhase } from '../../checkers/run/phases.ts'
+import { stats } from '../../checkers/run/stats.ts'
+import {
+  eachThread,
+  later,
+  milliseconds,
+  stream,
+  timeLimit,
+  transactionOptions,
+  transactions,
+} from '../../harness/generators/index.ts'
 import type { Checker, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
-import log, { logOptions } from '../log.ts'
+import { type Draw, exchange, findEnd, readLogs } from '../shared/keyed-logs.ts'
+import { promiseTable } from '../shared/promise-table.ts'
 import {
   type Ask,
   afterFinalReads,
   defineProgramWorkload,
+  findWaitNs,
   listOf,
   openWith,
   promise,
+  settleOptions,
 } from './shared.ts'
 
 const sent = z.object({ offset: z.int() })
@@ -21,10 +36,8 @@ const polled = z.object({
 })
 const committed = z.object({ offsets: z.record(z.string(), z.int()).nullable() })
 
-/** The workload's last messages are negative, which programs do not expect. They travel as numbers above this one. */
-const LAST = 1e9
-const translate = (message: number): number =>
-  message < 0 || message > LAST ? LAST - message : message
+/** Ends the final reads of a program that invents messages without end. */
+const LONGEST_READ_NS = milliseconds(120_000)
 
 /** Moves the offsets behind the messages that it returns. */
 const poll = async (offsets: Record<string, number>, ask: Ask) => {
@@ -36,40 +49,38 @@ const poll = async (offsets: Record<string, number>, ask: Ask) => {
   const ends = found.map(([key, messages]) => [key, messages.at(-1)![0]] as const)
   if (ends.length > 0) await ask({ type: 'commit_offsets', offsets: Object.fromEntries(ends) })
   for (const [key, end] of ends) offsets[key] = end + 1
-  return Object.fromEntries(
-    found.map(([key, messages]) => [
-      key,
-      messages.map(([offset, one]) => [offset, translate(one)]),
-    ]),
-  )
+  return Object.fromEntries(found)
 }
 
 /**
  * The checker of logs cannot tell a message that never comes from one that is late. Here it has had its time: in the end, the
- * node that acknowledged it still answers polls, and has nothing more.
+ * node that acknowledged it still answers polls for its key, and has nothing more.
  */
 const findUnseen: Checker = (history) => {
-  const operations = [...history.operations()]
-  const unseen = new Map<string, Operation>()
-  const lastPolls = new Map<unknown, Operation>()
-  for (const one of operations) {
-    const { f, value, node } = one.invoke
-    if (f === 'send' && one.outcome === 'ok')
-      unseen.set((value as [LogSend])[0].slice(1).join(), one)
-    if (f === 'poll') lastPolls.set(node, one)
+  const finalAt = findPhase(history, 'final') ?? Number.POSITIVE_INFINITY
+  const sends = new Map<string, Operation>()
+  const seen = new Set<string>()
+  const assignments = new Map<unknown, readonly (readonly [number, number])[]>()
+  /** By node and key: the last final poll, if it has returned nothing at all. */
+  const emptyPolls = new Map<string, Operation | undefined>()
+  for (const one of history.operations()) {
+    const { f, value, node, process, time } = one.invoke
+    if (one.outcome !== 'ok') continue
+    if (f === 'send') sends.set((value as [LogSend])[0].slice(1).join(), one)
+    if (f === 'assign') assignments.set(process, value as [number, number][])
+    if (f !== 'poll') continue
+    const logs = Object.entries((one.completion!.value as [LogPoll])[0][1] ?? {})
+    for (const [key, messages] of logs)
+      for (const [, message] of messages) seen.add(`${key},${message}`)
+    for (const [key] of time < finalAt ? [] : (assignments.get(process) ?? []))
+      emptyPolls.set(`${node} ${key}`, logs.length === 0 ? one : undefined)
   }
-  const polledBy = ({ invoke, completion }: Operation) =>
-    Object.entries(
-      (invoke.f === 'poll' && (completion?.value as [LogPoll] | undefined)?.[0][1]) || {},
-    )
-  for (const [key, messages] of operations.flatMap(polledBy))
-    for (const [, message] of messages) unseen.delete(`${key},${message}`)
+  const unseen = [...sends].filter(([name]) => !seen.has(name))
   for (const [name, { invoke }] of unseen) {
-    const last = lastPolls.get(invoke.node)
-    if (last?.outcome !== 'ok' || last.invoke.index < invoke.index || polledBy(last).length > 0)
-      continue
     const [key, message] = name.split(',')
-    const summary = `no poll returned ${unseen.size} of the acknowledged messages, such as ${translate(Number(message))} of key ${key}`
+    const last = emptyPolls.get(`${invoke.node} ${key}`)
+    if (last === undefined) continue
+    const summary = `no poll returned ${unseen.length} of the acknowledged messages, such as ${message} of key ${key}`
     return {
       valid: false,
       anomalies: [{ type: 'unseen', summary, ops: [invoke.index, last.invoke.index] }],
@@ -78,32 +89,91 @@ const findUnseen: Checker = (history) => {
   return { valid: true }
 }
 
-export default defineProgramWorkload({
-  ...log,
-  plan: (context) => {
-    const plan = log.plan({ ...context, options: { ...context.options, commits: false } })
-    return { ...plan, checkers: { ...plan.checkers, delivery: afterFinalReads(findUnseen) } }
+/** Maelstrom says "key" for Kafka's partition, and "partition" only for the fault. */
+const checkLogs: Checker = (history, limits) => {
+  const verdict = log(history, limits)
+  const reword = (text: string): string => text.replaceAll(/\bpartition/g, 'key')
+  if (verdict.valid === true) return verdict
+  if (verdict.valid === 'unknown') return { ...verdict, reason: reword(verdict.reason) }
+  const [first, ...rest] = verdict.anomalies.map((one) => ({
+    ...one,
+    summary: reword(one.summary),
+  }))
+  return { ...verdict, anomalies: [first!, ...rest] }
+}
+
+const options = {
+  keys: transactionOptions.keys,
+  'writes-per-key': {
+    ...transactionOptions['writes-per-key'],
+    summary: 'messages of a key before a fresh one is used',
+    default: 16,
   },
+  ...settleOptions,
+  'read-ms': {
+    type: 'integer',
+    summary: 'time without a new message after which a client gives up its final polls',
+    unit: 'ms',
+    min: 1,
+    max: 600_000,
+    default: 10_000,
+  },
+} as const
+
+export default defineProgramWorkload<LogCall, typeof options>({
+  summary: 'logs by key: are messages lost, repeated, skipped or out of order?',
   claim: promise('sequential', 'each offset has one message, and polls skip none'),
-  options: {
-    partitions: { ...logOptions.partitions, summary: 'number of keys' },
-    'read-ms': { ...logOptions['read-ms'], default: 10_000 },
+  safe: ['assign', 'poll'],
+  promises: promiseTable.once,
+  options,
+  plan({ random, options }) {
+    const draws = transactions<Draw>(
+      stream(random.fork('keys').seed),
+      {
+        keys: options.keys,
+        writesPerKey: options['writes-per-key'],
+        length: [1, 1],
+        choice: 'exponential',
+      },
+      { read: (key) => [key], write: (key, message) => [key, message] },
+    )
+    const chance = stream(random.fork('assignments').seed)
+    const ends = new Map<number, number>()
+    const waitNs = findWaitNs(options)
+    const patienceNs = milliseconds(options['read-ms'])
+    return {
+      generator: exchange({ draws, chance, positions: new Map(), unread: new Map() }),
+      observe: (event) => {
+        if (event.type !== 'ok' || event.f !== 'send') return
+        const [key, end] = findEnd(event.value)
+        ends.set(key, Math.max(end, ends.get(key) ?? end))
+      },
+      final: () =>
+        later(
+          waitNs,
+          timeLimit(patienceNs + LONGEST_READ_NS, eachThread(readLogs(ends, patienceNs))),
+        ),
+      checkers: {
+        log: checkLogs,
+        stats: stats({ needs: ['send', 'poll'] }),
+        delivery: afterFinalReads(findUnseen),
+      },
+    }
   },
   open: openWith<LogCall>(() => {
     let offsets: Record<string, number> = {}
-    return async ({ f, value }, ask) => {
+    return async (call, ask) => {
+      const { f, value } = call
       if (f === 'assign') {
         offsets = Object.fromEntries(value)
-        await ask({ type: 'list_committed_offsets', keys: Object.keys(offsets) }, committed)
+        if (!('isRewind' in call))
+          await ask({ type: 'list_committed_offsets', keys: Object.keys(offsets) }, committed)
         return value
       }
       if (f !== 'send') return [['poll', await poll(offsets, ask)]]
-      const [[, key, message]] = value
-      const { offset } = await ask(
-        { type: 'send', key: String(key), msg: translate(message as number) },
-        sent,
-      )
-      return [['send', key, [offset, message]]]
+      const [[, key, msg]] = value
+      const { offset } = await ask({ type: 'send', key: String(key), msg }, sent)
+      return [['send', key, [offset, msg]]]
     }
   }),
 })

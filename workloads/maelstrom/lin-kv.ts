@@ -1,13 +1,19 @@
 /** The workload `register`. Unlike Maelstrom, it also checks that a compare-and-set fails only if the value differs. */
 import { z } from 'zod'
 import { errorCodes, Refused, type RegisterCall } from '../../harness/index.ts'
-import register from '../register.ts'
+import register, { planRegisters, registerOptions } from '../register.ts'
+import { promiseTable } from '../shared/promise-table.ts'
 import { anyValue, defineProgramWorkload, openWith, promise, Refusal } from './shared.ts'
 
 const answer = z.object({ value: anyValue })
 
 export default defineProgramWorkload({
-  ...register,
+  summary: register.summary,
+  safe: ['read'],
+  promises: promiseTable.registers,
+  options: registerOptions,
+  // At Maelstrom's 5 operations per second, a short run would often lack a kind of operation.
+  plan: (context) => planRegisters(context, ['write', 'cas', 'read']),
   claim: promise('linearizable', 'a linearizable key-value store'),
   open: openWith<RegisterCall>(() => async ({ f, key, value }, ask) => {
     try {

@@ -1,7 +1,10 @@
 /** A counter that converges: the last read of each node is the sum of all acknowledged adds and of some uncertain ones. */
 import { z } from 'zod'
+import type { Verdict } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
 import { counterWith } from '../../checkers/data-types/counter/index.ts'
 import { stats } from '../../checkers/run/stats.ts'
+import { findObservations } from '../../checkers/shared/fault-events.ts'
 import {
   iterateRandomly,
   later,
@@ -10,7 +13,7 @@ import {
   stream,
   timeLimit,
 } from '../../harness/generators/index.ts'
-import type { Call, ProgramWorkload } from '../../harness/index.ts'
+import type { Call, Checker, ProgramWorkload } from '../../harness/index.ts'
 import { promiseTable } from '../shared/promise-table.ts'
 import {
   afterFinalReads,
@@ -18,25 +21,55 @@ import {
   LAST_ROUND_NS,
   openWith,
   promise,
-  settleOption,
+  settleOptions,
+  withHints,
 } from './shared.ts'
 
 const read: Call = { f: 'read', value: null }
 const answer = z.object({ value: z.int() })
 const MOST_DELTA = 4
+const options = { 'settle-ms': settleOptions['settle-ms'] }
+
+/** A wrong sum is about all adds. A few early ones would point the reader to faults that have played no part. */
+const checkCounter = (reads: 'all' | 'final'): Checker => {
+  const check = counterWith({ reads })
+  return (history, limits) => {
+    const verdict = check(history, limits)
+    if (verdict.valid !== false || reads === 'all') return verdict
+    const adds = [...history.operations()].filter(({ invoke }) => invoke.f === 'add')
+    const isAdd = new Set(adds.map(({ invoke }) => invoke.index))
+    const [first, ...rest] = verdict.anomalies.map((one) => ({
+      ...one,
+      ops: one.ops.filter((index) => !isAdd.has(index)),
+    }))
+    return { ...verdict, anomalies: [first!, ...rest] }
+  }
+}
+
+const mentionStaleRead = (verdict: Verdict, history: History): readonly string[] => {
+  const [main, last] = findObservations(history, 'messages')
+  if (verdict.valid !== false || last?.staleRead === undefined) return []
+  if (last.staleRead === main!.staleRead) return []
+  return [
+    `after the last add, ${last.staleRead}; a node sees the latest state after a write of its own`,
+  ]
+}
 
 export const defineCounter = (summary: string, leastDelta: number): ProgramWorkload =>
-  defineProgramWorkload<Call, typeof settleOption>({
+  defineProgramWorkload<Call, typeof options>({
     summary,
     claim: promise('eventual', 'in the end, every node reads the sum of all deltas'),
     safe: ['read'],
     promises: promiseTable.counter,
-    options: settleOption,
+    options,
     plan({ random, options, level }) {
       return {
-        generator: iterateRandomly(stream(random.seed), null, (draws) => [
-          draws.int(0, 1) === 0 ? read : { f: 'add', value: draws.int(leastDelta, MOST_DELTA) },
-          null,
+        // Even the shortest run has an add.
+        generator: iterateRandomly(stream(random.seed), true, (draws, isFirst) => [
+          draws.int(0, 1) === 0 && !isFirst
+            ? read
+            : { f: 'add', value: draws.int(leastDelta, MOST_DELTA) },
+          false,
         ]),
         // A sum that is right may still become wrong, when a late retry counts twice. So the reads wait for the whole time.
         final: later(
@@ -44,8 +77,9 @@ export const defineCounter = (summary: string, leastDelta: number): ProgramWorkl
           timeLimit(LAST_ROUND_NS, readByAll([read])),
         ),
         checkers: {
-          counter: afterFinalReads(
-            counterWith({ reads: level === 'linearizable' ? 'all' : 'final' }),
+          counter: withHints(
+            afterFinalReads(checkCounter(level === 'linearizable' ? 'all' : 'final')),
+            mentionStaleRead,
           ),
           stats: stats({ needs: ['add', 'read'] }),
         },

@@ -1,6 +1,10 @@
 /** What the workloads for programs share. jepsen-io/maelstrom, doc/workloads.md, specifies their messages. */
 import { z } from 'zod'
+import type { Verdict } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
+import { excuseDivergence } from '../../checkers/run/slow-host.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
+import { milliseconds } from '../../harness/generators/index.ts'
 import {
   type Body,
   type Call,
@@ -12,6 +16,7 @@ import {
   MalformedAnswer,
   type OpenClient,
   type Options,
+  type OptionValues,
   type ProgramWorkload,
   type Workload,
 } from '../../harness/index.ts'
@@ -81,29 +86,53 @@ export const promise = (model: Claim['model'], says: string): Claim => ({
   says: `${says} (Maelstrom)`,
 })
 
+/** The fields that Maelstrom allows in each answer, besides `type`, `msg_id` and `in_reply_to`. */
+const answerFields = {
+  echo_ok: ['echo'],
+  generate_ok: ['id'],
+  read_ok: ['value', 'messages'],
+  txn_ok: ['txn'],
+  send_ok: ['offset'],
+  poll_ok: ['msgs'],
+  list_committed_offsets_ok: ['offsets'],
+}
+
 export const defineProgramWorkload = <
   C extends Call,
   const O extends Options,
   L extends string = string,
 >(
-  workload: Omit<Workload<'program', O, C, L>, 'client'> & Omit<ProgramWorkload, keyof Workload>,
-): ProgramWorkload => ({ ...workload, client: 'program' }) as unknown as ProgramWorkload
+  workload: Omit<Workload<'program', O, C, L>, 'client'> &
+    Omit<ProgramWorkload, keyof Workload | 'answerFields'>,
+): ProgramWorkload =>
+  ({ ...workload, answerFields, client: 'program' }) as unknown as ProgramWorkload
 
 /** How long final reads that fail are tried again. */
 export const LAST_ROUND_NS = 4e9
 
-export const settleOption = {
+export const settleOptions = {
   'settle-ms': {
     type: 'integer',
-    summary: 'longest time for the nodes to converge at the end',
+    summary: 'time for the nodes to converge before the final reads',
     unit: 'ms',
     min: 0,
     max: 600_000,
     default: 10_000,
   },
+  'read-early': {
+    type: 'flag',
+    summary: 'whether final reads begin at once, and are repeated until the nodes have converged',
+    default: false,
+    // A hunt needs many runs more than it needs Maelstrom's count of messages.
+    drawn: [true],
+  },
 } as const
 
-/** If a run ends early, nodes had no time to converge, and what they lack proves nothing. */
+/** How long the final reads wait. Maelstrom counts the messages of this time too. */
+export const findWaitNs = (options: OptionValues<typeof settleOptions>): number =>
+  options['read-early'] ? 0 : milliseconds(options['settle-ms'])
+
+/** If a run ends early or the host is too slow, nodes had no time to converge, and what they lack proves nothing. */
 export const afterFinalReads =
   (check: Checker): Checker =>
   (history, limits) => {
@@ -111,12 +140,22 @@ export const afterFinalReads =
     const hasEnded = readObservations(history).some(
       (one) => one.kind === 'phase' && one.phase === 'end',
     )
-    if (hasEnded) return verdict
+    if (hasEnded && verdict.valid !== false) return verdict
+    const excuse: Verdict | undefined = hasEnded
+      ? excuseDivergence(history)
+      : { valid: 'unknown', reason: 'the run ended before its final reads' }
+    if (excuse === undefined) return verdict
     const invented =
       verdict.valid === false
         ? verdict.anomalies.find(({ type }) => type === 'unexpected')
         : undefined
-    return invented === undefined
-      ? { valid: 'unknown', reason: 'the run ended before its final reads' }
-      : { valid: false, anomalies: [invented] }
+    return invented === undefined ? excuse : { valid: false, anomalies: [invented] }
+  }
+
+/** Adds notes that help with the usual mistakes in programs. */
+export const withHints =
+  (check: Checker, listHints: (verdict: Verdict, history: History) => readonly string[]): Checker =>
+  (history, limits) => {
+    const verdict = check(history, limits)
+    return { ...verdict, notes: [...(verdict.notes ?? []), ...listHints(verdict, history)] }
   }

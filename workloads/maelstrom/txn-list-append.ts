@@ -1,8 +1,63 @@
 /** The workload `list-append`. */
 import { z } from 'zod'
-import type { ListAppendCall, ProgramWorkload, Workload } from '../../harness/index.ts'
+import type { Verdict } from '../../checkers/core/checker.ts'
+import type { History } from '../../checkers/core/history/history.ts'
+import { findObservations } from '../../checkers/shared/fault-events.ts'
+import { levelNamed } from '../../checkers/shared/isolation-lattice.ts'
+import {
+  type ListAppendCall,
+  type Plan,
+  type PlanContext,
+  type ProgramWorkload,
+  UsageError,
+  type Workload,
+} from '../../harness/index.ts'
 import listAppend from '../list-append.ts'
-import { defineProgramWorkload, listOf, openWith, promise } from './shared.ts'
+import { defineProgramWorkload, listOf, openWith, promise, withHints } from './shared.ts'
+
+const also = {
+  type: 'text',
+  summary: 'further isolation levels to check, separated by commas, such as cursor-stability',
+  default: 'none',
+} as const
+
+/** A verdict on fewer reads may be chance. */
+const ENOUGH_READS = 20
+
+/** Weak levels allow a node to keep its data to itself, or to forget it, which is rarely what its author meant. */
+const listHints = (verdict: Verdict, history: History): readonly string[] => {
+  const answered = [...history.operations()].filter(({ outcome }) => outcome === 'ok')
+  const reads = answered
+    .flatMap(({ completion }) => completion!.value as readonly (readonly unknown[])[])
+    .flatMap(([f, , value]) => (f === 'r' ? [value] : []))
+  if (verdict.valid === false)
+    return reads.includes(0)
+      ? ['a read returned 0, which no client writes: return null for a key that nobody wrote']
+      : []
+  if (verdict.valid !== true || reads.length < ENOUGH_READS) return []
+  const nodes = new Set(answered.map(({ invoke }) => invoke.node)).size
+  const isSilent = nodes > 1 && findObservations(history, 'messages').at(-1)?.betweenServers === 0
+  const isEmpty = reads.every((value) => [value ?? []].flat().length === 0)
+  return [
+    ...(isSilent ? ['the nodes sent no message to each other, which this level allows'] : []),
+    ...(isEmpty ? ['no read returned a value, which this level allows'] : []),
+  ]
+}
+
+/** The workload's plan, with a checker for each level of the option `also`. @throws UsageError */
+const planLevels = (workload: Workload, context: PlanContext): Plan => {
+  const plan = workload.plan(context)
+  const { client: name } = workload
+  const checkers = { ...plan.checkers, [name]: withHints(plan.checkers[name]!, listHints) }
+  const others = context.options.also === 'none' ? [] : String(context.options.also).split(',')
+  for (const other of others) {
+    const level = levelNamed(other)
+    if (level === undefined)
+      throw new UsageError(`--option also: unknown isolation level ${JSON.stringify(other)}`)
+    checkers[level] = workload.plan({ ...context, level }).checkers[name]!
+  }
+  return { ...plan, checkers }
+}
 
 /** @param read what a read may return */
 export const defineTransactions = (workload: Workload, read: z.ZodType): ProgramWorkload => {
@@ -18,6 +73,8 @@ export const defineTransactions = (workload: Workload, read: z.ZodType): Program
     steps.map(([f, key]) => `${f} ${key}`).join()
   return defineProgramWorkload({
     ...workload,
+    options: { ...workload.options, also },
+    plan: (context) => planLevels(workload, context),
     claim: promise('strict-serializable', 'the default; choose another level with --promise'),
     open: openWith<ListAppendCall>(() => async ({ value }, ask) => {
       const fitting = answer.refine(({ txn }) => outline(txn) === outline(value), {

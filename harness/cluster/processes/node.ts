@@ -7,6 +7,7 @@ import { type Clock, milliseconds, sleep } from '../../clock.ts'
 import type { Ending, ProcessState } from '../../plugin/capabilities/processes.ts'
 import type { Message } from '../../plugin/program.ts'
 import { quoteLoggedError } from '../logged-error.ts'
+import { explainMissing } from './interpreter.ts'
 import { ErrorOutput, quote } from './output.ts'
 import { decodeMessage, encodeMessage } from './wire.ts'
 
@@ -46,6 +47,7 @@ export class ProgramNode {
   private isEnding = false
   private unfinished = ''
   private lastLine = ''
+  private printedAt = 0
   private received = 0
   private startedAt = 0
 
@@ -79,7 +81,9 @@ export class ProgramNode {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       for (const line of this.errors.add(text, clock.now())) printed(this.name, line)
     })
-    child.on('error', ({ message }) => this.fail(`cannot be started: ${message}`))
+    child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
+      this.fail(`cannot be started: ${code === 'ENOENT' ? explainMissing(argv[0]!) : message}`),
+    )
     child.on('exit', () => {
       this.signal('SIGKILL')
       // A process that has left the group may keep the pipes open.
@@ -153,13 +157,19 @@ export class ProgramNode {
     const { logLine } = quoteLoggedError(this.output)
     const output = [
       logLine === undefined || errors.end.includes(logLine) ? '' : `its log says: ${logLine}`,
-      unfinished === ''
+      unfinished === '' || this.isPrinting
         ? ''
         : `it has printed half a line, without a line break: ${quote(unfinished)}`,
       lastLine === '' ? '' : `its last message: ${quote(lastLine)}`,
       errors.end === '' ? 'nothing on standard error' : `last on standard error: ${errors.end}`,
     ]
     return [`${this.name} ${what}`, ...output.filter((text) => text !== '')].join('; ')
+  }
+
+  /** The output of a busy node arrives in pieces, which end anywhere in a line. */
+  private get isPrinting(): boolean {
+    const isRecent = this.context.clock.now() - this.printedAt < milliseconds(DRAIN_MS)
+    return this.isReady && isRecent
   }
 
   /** What the current process has printed to standard error. */
@@ -199,6 +209,7 @@ export class ProgramNode {
   private read(text: string): void {
     if (this.isEnding) return
     const lines = text.split('\n')
+    if (lines.length > 1) this.printedAt = this.context.clock.now()
     lines[0] = this.unfinished + lines[0]
     this.unfinished = ''
     const rest = lines.pop()!

@@ -50,7 +50,7 @@ test('a seed loses the same messages, whatever else is sent between them', async
 
 const connect = (dest: string) => {
   const service = createServices(random(1)).get(dest)!
-  return (body: Body, src = 'n0') => service({ src, dest, body: { key: 'k', ...body } })
+  return (body: Body, src = 'n0') => service({ src, dest, body: { key: 'k', ...body } })!
 }
 
 test.each([

@@ -18,6 +18,7 @@ import type { ClusterRequest, Environment, NodeWatch, RunningCluster } from '../
 import { simLinks, simTraffic } from '../sim/capabilities.ts'
 import { HAS_SIGNALS, ProgramNode, type ProgramNodeContext } from './node.ts'
 import type { ProgramOptions } from './options.ts'
+import { quote } from './output.ts'
 import { Router } from './router.ts'
 
 export const processAbilities: readonly Ability[] = [
@@ -30,6 +31,8 @@ export interface ProgramRun {
   readonly seed: number
   /** Requests that each node gets after `init`. */
   readonly setUp: readonly Body[]
+  /** As in `ProgramWorkload`. */
+  readonly answerFields: Readonly<Record<string, readonly string[]>>
 }
 
 /** How long a node may take to end after SIGTERM, ms. */
@@ -68,6 +71,7 @@ class ProcessCluster {
   /** Gets the mistakes after that. */
   private observe: ((observation: Observation) => void) | undefined
   private hasFailed = false
+  private extraField: string | undefined
   /** Why a restarted node does not serve, by its name. */
   private readonly unready = new Map<string, string>()
 
@@ -162,6 +166,8 @@ class ProcessCluster {
 
   private watchNodes(observe: (observation: Observation) => void): NodeWatch {
     this.observe = observe
+    // The host is busy while the nodes start, which is not part of the run.
+    this.router.lateness.start()
     return {
       stop: () => {
         this.observe = () => {}
@@ -232,6 +238,7 @@ class ProcessCluster {
       request: async (...request) => {
         const answer = await conversation.request(...request)
         this.router.noteAnswer(node)
+        this.extraField ??= this.findExtraField(node, answer)
         return answer
       },
       close: () => {
@@ -239,6 +246,17 @@ class ProcessCluster {
         return conversation.close()
       },
     }
+  }
+
+  private findExtraField(node: string, answer: Body): string | undefined {
+    if (answer.type === 'error') return undefined
+    const own = new Map(Object.entries(this.program.answerFields)).get(answer.type) ?? []
+    const allowed = ['type', 'msg_id', 'in_reply_to', ...own]
+    const extra = Object.keys(answer).find((field) => !allowed.includes(field))
+    return (
+      extra &&
+      `an answer ${quote(String(answer.type))} of ${node} has the extra field ${quote(extra)}, which Maelstrom would refuse`
+    )
   }
 
   private async finish(observe: (observation: Observation) => void): Promise<void> {
@@ -250,6 +268,7 @@ class ProcessCluster {
     const loud = this.all.find(({ errors }) => errors.omitted > 1e7)
     for (const message of [
       ...mistakes,
+      this.extraField,
       deaf?.describe(`ignored SIGTERM for ${GRACE_MS / 1000} s and was killed`),
       loud?.describe(
         `printed too much: its log leaves out ${Math.round(loud.errors.omitted / 1e6)} MB`,

@@ -2,7 +2,9 @@
  * Carries messages between the nodes of a user's program, its clients and the services. Faults act through the network of the
  * simulation, on real time. As in Maelstrom, messages of clients have no latency, and no fault affects the services.
  */
+import { availableParallelism, loadavg } from 'node:os'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
+import { defined } from '../../../results/defined.ts'
 import { isClient } from '../../../results/report/message-lines.ts'
 import { type Clock, milliseconds } from '../../clock.ts'
 import type { Message } from '../../plugin/program.ts'
@@ -10,12 +12,17 @@ import type { Random } from '../../plugin/random.ts'
 import { MessageLog } from '../message-log.ts'
 import { SimClients } from '../sim/clients.ts'
 import { SimNetwork } from '../sim/network.ts'
+import { LatenessMeter } from './lateness.ts'
 import type { ProgramNode } from './node.ts'
 import type { ProgramOptions } from './options.ts'
+import { quote } from './output.ts'
 import { createServices, type Service } from './services.ts'
 import { Timers } from './timers.ts'
 
 const MOST_UNDER_WAY = 500_000
+
+/** If the host stalls for this long, it is no news that a node does not answer in time. */
+const STALL_MS = 1000
 
 export class Router {
   readonly network: SimNetwork
@@ -23,6 +30,7 @@ export class Router {
   /** For `init`, which reaches a node whatever the faults are. */
   readonly directClients: SimClients
   readonly log: MessageLog
+  readonly lateness: LatenessMeter
   private readonly timers: Timers
   private readonly services: ReadonlyMap<string, Service>
   /** How many messages were sent, by source, destination and type. */
@@ -36,7 +44,13 @@ export class Router {
   private readonly ignored = new Map<string, number>()
   /** How many errors the services have answered, by service and code. */
   private readonly refusals: Record<string, number> = {}
+  /** The nodes that have answered a client at least once. */
+  private readonly answering = new Set<string>()
   private secondAnswer: string | undefined
+  private unsupported: string | undefined
+  private staleRead: string | undefined
+  /** The longest stall of the host, ms. */
+  private mostLateMs = 0
 
   constructor(
     private readonly nodes: ReadonlyMap<string, ProgramNode>,
@@ -44,9 +58,12 @@ export class Router {
     private readonly random: Random,
     clock: Clock,
   ) {
-    this.timers = new Timers(clock)
+    this.lateness = new LatenessMeter(clock)
+    this.timers = new Timers(clock, (lateNs) => this.lateness.addMessage(lateNs))
     this.log = new MessageLog(clock)
-    this.services = createServices(random.fork('services'))
+    this.services = createServices(random.fork('services'), (description) => {
+      this.staleRead = description
+    })
     this.chance = () => random
     this.network = new SimNetwork({
       ...{ scheduler: this.timers, log: this.log, nodes: [...nodes.keys()] },
@@ -69,9 +86,11 @@ export class Router {
 
   /** @returns what was expected instead, if the message cannot be sent */
   sendFromNode(message: Message, from: ProgramNode): string | undefined {
-    const { dest, body } = message
+    const { src, dest, body } = message
     if (this.timers.size > MOST_UNDER_WAY) return `at most ${MOST_UNDER_WAY} messages under way`
-    if (!this.nodes.has(dest) && !this.services.has(dest) && !isClient(dest))
+    // No partition would stop a message from nowhere. A node may forward a request under the name of its client.
+    if (!this.isKnown(src)) return `the node_id from init, "${from.name}", as "src"`
+    if (!this.isKnown(dest))
       return `a node, a client or a service (${[...this.services.keys()].join(', ')}) as "dest"`
     if (isClient(dest) && body.in_reply_to !== undefined) {
       if (this.answered.get(dest) === body.in_reply_to)
@@ -88,18 +107,35 @@ export class Router {
   /** A client of this node got an answer. */
   noteAnswer(node: string): void {
     this.ignored.delete(node)
+    this.answering.add(node)
   }
 
   countMessages(): Observation {
-    return { kind: 'messages', ...this.sent, refusals: { ...this.refusals } }
+    const late = this.lateness.take()
+    this.mostLateMs = Math.max(this.mostLateMs, late.maxMs)
+    return {
+      kind: 'messages',
+      ...this.sent,
+      refusals: { ...this.refusals },
+      late,
+      loadPerCore: Math.round((10 * loadavg()[0]!) / availableParallelism()) / 10,
+      ...defined({ staleRead: this.staleRead }),
+    }
   }
 
   /** Ends all traffic. @returns what nodes did wrong without ending the run */
   close(): readonly (string | undefined)[] {
     this.timers.close()
+    this.lateness.stop()
     const [name = '', requests] = [...this.ignored].find(([, count]) => count > 1) ?? []
-    const silence = `answered none of its last ${requests} requests in time (an answer needs "in_reply_to")`
-    return [this.secondAnswer, this.nodes.get(name)?.describe(silence)]
+    const hint = this.answering.has(name) ? '' : ' (an answer needs "in_reply_to")'
+    const silence = `answered none of its last ${requests} requests in time${hint}`
+    const silent = this.mostLateMs < STALL_MS ? this.nodes.get(name) : undefined
+    return [this.secondAnswer, this.unsupported, silent?.describe(silence)]
+  }
+
+  private isKnown(name: string): boolean {
+    return this.nodes.has(name) || this.services.has(name) || isClient(name)
   }
 
   private sendRequest(message: Message): void {
@@ -147,6 +183,8 @@ export class Router {
     if (loss === undefined) this.log.addDelivered(message, sentAt)
     else this.log.addLost(message, loss)
     const answer = this.services.get(dest)?.(message)
+    if (answer === undefined && this.services.has(dest))
+      this.unsupported ??= `${dest} ignored a message of ${src} with the unknown type ${quote(String(body.type))}`
     if (answer?.type === 'error') {
       const kind = `${dest} error ${answer.code}`
       this.refusals[kind] = (this.refusals[kind] ?? 0) + 1

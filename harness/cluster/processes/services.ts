@@ -4,17 +4,30 @@ import { type ErrorName, errorCodes } from '../../node/message-errors.ts'
 import type { Body, Message } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
 
-/** Answers a request. */
-export type Service = (request: Message) => Body
+/** Answers a request. As in Maelstrom, a service ignores other types: a node may answer each error with an error. */
+export type Service = (request: Message) => Body | undefined
 
-export const createServices = (random: Random): ReadonlyMap<string, Service> => {
+export const serviceNames = ['lin-kv', 'seq-kv', 'lww-kv', 'lin-tso'] as const
+
+/** Is told about a read that has returned an old value. */
+type OnStale = (description: string) => void
+
+const forStore =
+  (service: Service): Service =>
+  (request) =>
+    ['read', 'write', 'cas'].includes(request.body.type) ? service(request) : undefined
+
+export const createServices = (
+  random: Random,
+  onStale: OnStale = () => {},
+): ReadonlyMap<string, Service> => {
   let stamp = 0
   const oracle: Service = ({ body: { type } }) =>
-    type === 'ts' ? { type: 'ts_ok', ts: stamp++ } : refuse('not-supported', 'expected ts')
-  return new Map([
-    ['lin-kv', createOrderedStore(0, random)],
-    ['seq-kv', createOrderedStore(MOST_LAG, random.fork('seq-kv'))],
-    ['lww-kv', createReplicatedStore(random.fork('lww-kv'))],
+    type === 'ts' ? { type: 'ts_ok', ts: stamp++ } : undefined
+  return new Map<(typeof serviceNames)[number], Service>([
+    ['lin-kv', forStore(createOrderedStore(0, random, onStale))],
+    ['seq-kv', forStore(createOrderedStore(MOST_LAG, random.fork('seq-kv'), onStale))],
+    ['lww-kv', forStore(createReplicatedStore(random.fork('lww-kv')))],
     ['lin-tso', oracle],
   ])
 }
@@ -38,7 +51,6 @@ const execute = (body: Body, current: Version | undefined): readonly [Body, writ
   const missing = [refuse('key-does-not-exist', 'key does not exist')] as const
   if (body.type === 'write') return [{ type: 'write_ok' }, body.value ?? null]
   if (body.type === 'read') return current ? [{ type: 'read_ok', value: current.value }] : missing
-  if (body.type !== 'cas') return [refuse('not-supported', 'expected read, write or cas')]
   if (current === undefined && !body.create_if_not_exists) return missing
   const { from = null, to = null } = body
   if (current === undefined || isDeepStrictEqual(current.value, from))
@@ -48,17 +60,25 @@ const execute = (body: Body, current: Version | undefined): readonly [Body, writ
 }
 
 /** Writes have one order. A request that changes nothing may see an earlier state, but none before the last that its node saw. */
-const createOrderedStore = (mostLag: number, random: Random): Service => {
+const createOrderedStore = (mostLag: number, random: Random, onStale: OnStale): Service => {
   const store = new Map<string, readonly Version[]>()
   const seen = new Map<string, number>()
   let latest = 0
-  return ({ src, body }) => {
+  return ({ src, dest, body }) => {
     const key = JSON.stringify(body.key)
     const versions = store.get(key) ?? []
     const at = random.int(Math.max(seen.get(src) ?? 0, latest - mostLag), latest)
     const old = versions.findLast(({ stamp }) => stamp <= at)
     const [oldAnswer, change] = execute(body, old)
     seen.set(src, at)
+    if (body.type === 'read' && !isDeepStrictEqual(old?.value, versions.at(-1)?.value)) {
+      const [found, current] = [old, versions.at(-1)].map(
+        (one) => JSON.stringify(one?.value)?.slice(0, 60) ?? 'nothing',
+      )
+      onStale(
+        `${dest} answered a read of ${key?.slice(0, 60)} by ${src} with ${found} instead of ${current}, as it may`,
+      )
+    }
     if (change === undefined || isDeepStrictEqual(change, old?.value)) return oldAnswer
     const [answer, value] = execute(body, versions.at(-1))
     if (value !== undefined)

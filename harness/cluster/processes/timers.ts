@@ -10,7 +10,11 @@ export class Timers {
   private alarmAt = Number.POSITIVE_INFINITY
   private disarm = (): void => {}
 
-  constructor(private readonly clock: Clock) {}
+  /** @param onDue is told how late each callback is, ns */
+  constructor(
+    private readonly clock: Clock,
+    private readonly onDue: (lateNs: number) => void,
+  ) {}
 
   now(): number {
     return this.clock.now()
@@ -48,6 +52,7 @@ export class Timers {
         return
       }
       this.size--
+      this.onDue(this.now() - next.at)
       next.callback()
     }
   }

@@ -1,0 +1,22 @@
+/** The interpreter of a script. The kernel reports a missing one as if the script itself were missing. */
+import { existsSync, readFileSync } from 'node:fs'
+
+/** The words after `#!` in the first line of a file; none if it has no such line, or cannot be read. */
+export const readInterpreter = (file: string): readonly string[] => {
+  try {
+    const line = /^#!(.*)/.exec(readFileSync(file).toString('utf8', 0, 256))?.[1]
+    return line?.trim().split(/\s+/) ?? []
+  } catch {
+    return []
+  }
+}
+
+/** Why the kernel has answered ENOENT for a command. */
+export const explainMissing = (command: string): string => {
+  if (!existsSync(command)) return `${command} is not installed`
+  const [interpreter] = readInterpreter(command)
+  if (interpreter === undefined) return `${command} was built for another system`
+  return existsSync(interpreter)
+    ? `the first line of ${command} must end without a carriage return`
+    : `the first line of ${command} names the interpreter ${interpreter}, which does not exist`
+}

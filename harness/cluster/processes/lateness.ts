@@ -1,0 +1,60 @@
+/** Measures how much later than planned this host delivers messages. */
+import type { Lateness } from '../../../checkers/shared/fault-events.ts'
+import { type Clock, milliseconds } from '../../clock.ts'
+
+const TICK_NS = milliseconds(20)
+
+const toMs = (ns: number): number => Math.round(ns / 1e5) / 10
+
+/**
+ * A message can be late in two ways: its timer fires late, or it waits in the node's pipe while schism does not run. The second
+ * cannot be seen in a message, so a timer of its own measures it.
+ */
+export class LatenessMeter {
+  private begun = 0
+  private messages = 0
+  private messagesNs = 0
+  /** A message that is printed during a stall waits for half of it on average, so this is the sum of stall² / 2. */
+  private stalls = 0
+  private mostNs = 0
+  private cancel = (): void => {}
+
+  constructor(private readonly clock: Clock) {}
+
+  start(): void {
+    this.take()
+    this.tick(this.begun)
+  }
+
+  stop(): void {
+    this.cancel()
+  }
+
+  addMessage(lateNs: number): void {
+    this.messages++
+    this.messagesNs += lateNs
+    this.mostNs = Math.max(this.mostNs, lateNs)
+  }
+
+  /** The lateness since the last call. */
+  take(): Lateness {
+    const now = this.clock.now()
+    const inPipes = this.stalls / Math.max(1, now - this.begun)
+    const inTimers = this.messagesNs / Math.max(1, this.messages)
+    const lateness = { meanMs: toMs(Math.max(inPipes, inTimers)), maxMs: toMs(this.mostNs) }
+    this.begun = now
+    this.messages = 0
+    this.messagesNs = 0
+    this.stalls = 0
+    this.mostNs = 0
+    return lateness
+  }
+
+  private tick(due: number): void {
+    const now = this.clock.now()
+    const lateNs = Math.max(0, now - due)
+    this.stalls += lateNs ** 2 / 2
+    this.mostNs = Math.max(this.mostNs, lateNs)
+    this.cancel = this.clock.after(TICK_NS, () => this.tick(now + TICK_NS))
+  }
+}

@@ -1,0 +1,56 @@
+/** Polls of logs in proofs. Their values are so deeply nested that the usual short form would show no message. */
+import type { Operation } from '../../checkers/core/history/history.ts'
+import { shown } from './text.ts'
+
+type Logs = Readonly<Record<string, readonly (readonly [offset: number, message: unknown])[]>>
+
+/** The messages by key, if the value is that of a single poll. */
+const readPoll = (value: unknown): Logs | undefined => {
+  const [f, logs] = Array.isArray(value) && value.length === 1 ? [value[0]].flat() : []
+  if (f !== 'poll' || typeof logs !== 'object' || logs === null) return undefined
+  const isLog = (log: unknown) => Array.isArray(log) && log.every(Array.isArray)
+  return Object.values(logs).every(isLog) ? (logs as Logs) : undefined
+}
+
+/** The keys of a send, or those for which a poll has returned messages. */
+const listKeys = ({ invoke, completion }: Operation): readonly string[] => {
+  const [f, key] = Array.isArray(invoke.value) ? [invoke.value[0]].flat() : []
+  return f === 'send' ? [String(key)] : Object.keys(readPoll(completion?.value) ?? {})
+}
+
+/** A poll may return many keys. This keeps those that the sends and the other polls of a proof are about. */
+export const narrowPolls = (operations: readonly Operation[]): readonly Operation[] => {
+  const [first = [], ...others] = operations.map(listKeys).filter(({ length }) => length > 0)
+  const common = first.filter((key) => others.every((keys) => keys.includes(key)))
+  if (common.length === 0) return operations
+  return operations.map((one) => {
+    const logs = Object.entries(readPoll(one.completion?.value) ?? {})
+    if (logs.length <= common.length) return one
+    const value = [['poll', Object.fromEntries(logs.filter(([key]) => common.includes(key)))]]
+    return { ...one, completion: { ...one.completion!, value } }
+  })
+}
+
+/** Up to this many messages of a key are shown with their values. */
+const FEW = 6
+
+/** `0-4 6-9` */
+const formatRanges = (offsets: readonly number[]): string =>
+  offsets
+    .map((offset, at) => {
+      if (offsets[at - 1] !== offset - 1) return ` ${shown(offset, 20)}`
+      return offsets[at + 1] === offset + 1 ? '' : `-${shown(offset, 20)}`
+    })
+    .join('')
+
+/** `poll 3 [0, 7] [1, 8]` with offset and message, or `poll 3 offsets 0-4 6-9`; undefined for other values. */
+export const formatPoll = (value: unknown): string | undefined => {
+  const logs = readPoll(value)
+  if (logs === undefined) return undefined
+  const parts = Object.entries(logs).map(([key, messages]) =>
+    messages.length > FEW
+      ? `${key} offsets${formatRanges(messages.map(([offset]) => offset))}`
+      : `${key} ${messages.map((one) => shown(one, 48)).join(' ') || '[]'}`,
+  )
+  return `poll ${parts.join(' · ') || 'nothing'}`
+}

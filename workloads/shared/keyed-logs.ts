@@ -1,0 +1,137 @@
+/**
+ * The calls of Jepsen's Kafka test as Maelstrom makes them: many short logs, each with a key of its own. A client polls the keys
+ * of its last assignment. In the end, every client reads every log from its beginning.
+ */
+import { type Draws, milliseconds } from '../../harness/generators/index.ts'
+import type { Generator, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
+
+/** By key: an offset. */
+export type Offsets = ReadonlyMap<number, number>
+
+/** The client does not ask for committed offsets before such an assignment. */
+export type Rewind = LogCall & { readonly isRewind: true }
+
+/** A send, or for a poll only the key that an assignment would choose. */
+export type Draw = readonly [key: number, message?: number]
+
+const poll: LogCall = { f: 'poll', value: [['poll', null]] }
+
+const CALLS_PER_ASSIGNMENT = 64
+
+/** One in this many assignments adds the keys with messages that no poll has returned yet. */
+const CATCH_UP_ONE_IN = 3
+
+/** The offsets behind the messages that a poll has returned. */
+const findNextOffsets = (polls: readonly LogPoll[]): Offsets =>
+  new Map(
+    polls
+      .flatMap(([, messages]) => Object.entries(messages ?? {}))
+      .filter(([, messages]) => messages.length > 0)
+      .map(([key, messages]) => [Number(key), messages.at(-1)![0] + 1]),
+  )
+
+/** The key of an acknowledged send, and the offset behind its message. */
+export const findEnd = ([[, key, placed]]: readonly [LogSend]): readonly [number, number] => [
+  key,
+  (placed as readonly [number, number])[0] + 1,
+]
+
+export interface Exchange {
+  readonly draws: Generator<{ readonly f: 'txn'; readonly value: readonly Draw[] }>
+  readonly chance: Draws['stream']
+  /** By thread: where its client polls next. A client has no assignment at first, nor after an error. */
+  readonly positions: ReadonlyMap<number, Offsets>
+  /** The ends of the logs that no poll has read to their end. */
+  readonly unread: Offsets
+}
+
+/** Sends and polls without end. A failed assignment holds up no send. */
+export const exchange = (state: Exchange): Generator<LogCall> => ({
+  step(context) {
+    const step = state.draws.step(context)
+    if (step.kind !== 'call') return { kind: 'pending', next: this }
+    const [key, message] = step.call.value[0]!
+    const [kind, afterKind] = state.chance.int(1, CALLS_PER_ASSIGNMENT)
+    const [catchUp, chance] = afterKind.int(1, CATCH_UP_ONE_IN)
+    const own = state.positions.get(step.thread)
+    if (kind === 1 || (message === undefined && own === undefined)) {
+      const keys = new Set([key, ...(catchUp === 1 ? state.unread.keys() : [])])
+      const value = [...keys].map((one) => [one, own?.get(one) ?? 0] as const)
+      // A send that was drawn comes next, so that the messages of a key have no gaps.
+      const draws = message === undefined ? step.next : state.draws
+      return { ...step, call: { f: 'assign', value }, next: exchange({ ...state, chance, draws }) }
+    }
+    const call: LogCall =
+      message === undefined ? poll : { f: 'send', value: [['send', key, message]] }
+    return { ...step, call, next: exchange({ ...state, chance, draws: step.next }) }
+  },
+  update(context, event) {
+    if (event.process === 'nemesis' || event.type === 'invoke') return this
+    const thread = context.threadOf(event.process)
+    const positions = new Map(state.positions)
+    const unread = new Map(state.unread)
+    if (event.type !== 'ok') positions.delete(thread)
+    else if (event.f === 'assign') positions.set(thread, new Map(event.value))
+    else if (event.f === 'send') {
+      const [key, end] = findEnd(event.value)
+      unread.set(key, Math.max(end, unread.get(key) ?? end))
+    } else if (event.f === 'poll') {
+      const next = findNextOffsets(event.value)
+      positions.set(thread, new Map([...(positions.get(thread) ?? []), ...next]))
+      for (const [key, offset] of next) if (offset >= (unread.get(key) ?? 0)) unread.delete(key)
+    }
+    return exchange({ ...state, positions, unread })
+  },
+})
+
+/** A poll of hundreds of keys could time out in a correct program. */
+const KEYS_PER_POLL = 32
+
+/** The pause after a call that brought nothing. */
+const PAUSE_NS = milliseconds(50)
+
+interface Reader {
+  /** The offsets behind the last acknowledged messages. */
+  readonly ends: Offsets
+  readonly patienceNs: number
+  /** The keys that it has not read to their ends, each with the offset at which it goes on. */
+  readonly left: readonly (readonly [key: number, offset: number])[]
+  /** How many of the first of these are assigned. */
+  readonly assigned: number
+  /** When it last got a message; unknown until its first call. */
+  readonly progressAt: number | undefined
+  readonly nextAt: number
+}
+
+/** One client reads all logs to their ends. It gives up when it has got no message for `patienceNs`. */
+export const readLogs = (ends: Offsets, patienceNs: number): Generator<LogCall> => {
+  const left = [...ends.keys()].map((key) => [key, 0] as const)
+  return read({ ends, patienceNs, left, assigned: 0, progressAt: undefined, nextAt: 0 })
+}
+
+const read = (reader: Reader): Generator<LogCall> => ({
+  step({ free: [thread], time }) {
+    const { left, assigned, patienceNs, progressAt = time, nextAt } = reader
+    if (thread === undefined) return { kind: 'pending', next: this }
+    if (left.length === 0 || time - progressAt > patienceNs) return { kind: 'done' }
+    const rewind: Rewind = { f: 'assign', value: left.slice(0, KEYS_PER_POLL), isRewind: true }
+    const call = assigned > 0 ? poll : rewind
+    const next = read({ ...reader, progressAt })
+    return { kind: 'call', call, at: Math.max(time, nextAt), thread, next }
+  },
+  update({ time }, event) {
+    if (event.type === 'invoke') return this
+    const { ends, left, assigned } = reader
+    if (event.type === 'ok' && event.f === 'assign')
+      return read({ ...reader, assigned: event.value.length })
+    const got = event.type === 'ok' && event.f === 'poll' ? findNextOffsets(event.value) : undefined
+    const [batch, rest] = [left.slice(0, assigned), left.slice(assigned)]
+    // The other keys get their turn, and these are tried again later.
+    if (!batch.some(([key, offset]) => (got?.get(key) ?? offset) > offset))
+      return read({ ...reader, left: [...rest, ...batch], assigned: 0, nextAt: time + PAUSE_NS })
+    const open = batch
+      .map(([key, offset]) => [key, Math.max(offset, got!.get(key) ?? offset)] as const)
+      .filter(([key, offset]) => offset < ends.get(key)!)
+    return read({ ...reader, left: [...open, ...rest], assigned: open.length, progressAt: time })
+  },
+})
