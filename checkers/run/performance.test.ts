@@ -58,6 +58,8 @@ test.each([
   [{ meanMs: 5, maxMs: 200 }, { messagesPerOp: 20 }, 100, false],
   [{ meanMs: 5, maxMs: 200 }, { messagesPerOp: 20 }, 200, 'unknown'],
   [{ meanMs: 1, maxMs: 9 }, { messagesPerOp: 20 }, 200, false],
+  [{ meanMs: 5, maxMs: 200 }, { messagesPerOp: 40 }, 150, true],
+  [{ meanMs: 5, maxMs: 200 }, { messagesPerOp: 40 }, 300, 'unknown'],
   [{ meanMs: 118, maxMs: 400 }, { messagesPerOp: 2 }, 100, 'unknown'],
 ])(
   'on a host that is late by %j, the goal %j at a rate of %i is %s',

@@ -64,13 +64,12 @@ export const performanceWithin =
         ...all.flatMap((limit) => findMiss(limit, host) ?? []),
         ...findUnavailable(history, main, goals, host),
       ]
-      const unmeasured = all.filter(({ found }) => found === undefined)
-      return conclude(misses, unmeasured, stats, host)
+      return conclude(misses, all, stats, host)
     })(history, limits)
 
 const conclude = (
   misses: readonly Miss[],
-  unmeasured: readonly Limit[],
+  limits: readonly Limit[],
   stats: Numbers,
   host: HostSpeed | undefined,
 ): Verdict => {
@@ -80,6 +79,11 @@ const conclude = (
     const reason = `${host!.describe()}. That may be why ${missed}`
     return { valid: 'unknown', code: 'starved-host', reason, stats }
   }
+  if (misses.length === 0 && limits.length > 0 && host?.hasSpoiledLoad) {
+    const reason = `${host.describe()}. That is too little load to judge the limits`
+    return { valid: 'unknown', code: 'starved-host', reason, stats }
+  }
+  const unmeasured = limits.filter(({ found }) => found === undefined)
   const reasons = unmeasured.map(({ what }) => `${what} was not measured`)
   return { ...makeVerdict(anomalies, reasons, stats, undefined), notes: host?.listNotes() ?? [] }
 }

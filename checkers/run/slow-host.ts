@@ -74,6 +74,11 @@ export class HostSpeed {
     return this.causesRetries || (this.limitsRate && found * this.rateShare <= limit)
   }
 
+  /** A goal that is met under a fraction of the load may be missed under all of it. */
+  get hasSpoiledLoad(): boolean {
+    return this.limitsRate && this.rateShare < 0.5
+  }
+
   get explainsTimeouts(): boolean {
     const { timeoutMs } = this.requested
     return exceeds(this.late, { meanMs: timeoutMs / 20, maxMs: timeoutMs / 2 })

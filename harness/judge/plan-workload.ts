@@ -50,6 +50,11 @@ export const planCheckersWithNotes = (run: RunRecord, workload: Workload): Plan[
   return { ...checkers, ...noteAllowed(promised, stronger, run.claim.model) }
 }
 
+const withoutClients: Checker = () => ({
+  valid: 'unknown',
+  reason: "--rate 0 makes no operations to judge; the nodes' logs are in the run's logs/",
+})
+
 const describeRequested = (run: RunRecord): Requested => ({
   // A script has no rate to keep.
   rate: run.schedule.calls === undefined ? run.rate : 0,
@@ -81,7 +86,8 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const performance = isMeasured
     ? performanceWithin(goals, isProgram ? plan.checkers.set : undefined)
     : undefined
-  const checkers = { ...plan.checkers, ...defined({ progress, performance }) }
+  const stats = run.rate === 0 ? withoutClients : undefined
+  const checkers = { ...plan.checkers, ...defined({ progress, performance, stats }) }
   const isScripted = run.schedule.calls !== undefined
   const wrapped = Object.entries<Checker>(checkers).map(([name, check]) => [
     name,

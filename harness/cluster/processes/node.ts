@@ -26,6 +26,7 @@ export interface ProgramNodeContext {
 const LONGEST_LINE = 2 ** 24
 /** Messages to a node that has not read this many bytes are lost. */
 const MOST_UNREAD = 2 ** 25
+const MOST_HELD = 10_000
 /** How long the last output of a process may take to arrive after its end. */
 const DRAIN_MS = 500
 export const HAS_SIGNALS = process.platform !== 'win32'
@@ -49,6 +50,11 @@ export class ProgramNode {
   private lastLine = ''
   private printedAt = 0
   private received = 0
+  /**
+   * Messages of other nodes wait until the process has printed its first one. A slow starter would otherwise read them together
+   * with `init`, and a program with a thread for each message, such as Maelstrom's Raft, would answer before it knows its name.
+   */
+  private held: Message[] | undefined
   private startedAt = 0
 
   /** @param folder where the program may keep data across restarts */
@@ -75,6 +81,7 @@ export class ProgramNode {
     this.child = child
     this.isEnding = false
     this.unfinished = ''
+    this.held = []
     // Writing fails after the process has ended, which is reported below.
     child.stdin.on('error', () => {})
     child.stdout.setEncoding('utf8').on('data', (text: string) => this.read(text))
@@ -106,7 +113,10 @@ export class ProgramNode {
   receive(message: Message): string | undefined {
     if (this.child === undefined) return 'node is down'
     if (this.child.stdin.writableLength > MOST_UNREAD) return 'node does not read its input'
-    this.child.stdin.write(encodeMessage(message, ++this.received))
+    if (this.held === undefined || message.body.type === 'init')
+      this.child.stdin.write(encodeMessage(message, ++this.received))
+    else if (this.held.length < MOST_HELD) this.held.push(message)
+    else return 'node has not started yet'
     return undefined
   }
 
@@ -206,6 +216,12 @@ export class ProgramNode {
     }
   }
 
+  private release(): void {
+    const { held = [] } = this
+    this.held = undefined
+    for (const message of held) this.receive(message)
+  }
+
   private read(text: string): void {
     if (this.isEnding) return
     const lines = text.split('\n')
@@ -221,6 +237,7 @@ export class ProgramNode {
       else this.fail(`printed ${quote(line)}: expected ${expected}`)
     }
     this.unfinished = rest
+    if (lines.length > 0) this.release()
     if (rest.length > LONGEST_LINE) this.fail('printed a line of more than 16 MB')
   }
 }
