@@ -20,9 +20,9 @@ import { random } from '../random.ts'
 import { backends } from '../run/backends.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../run/choose-workload.ts'
 import { planRun, SIMULATED_PROGRESS_MS } from '../run/plan.ts'
-import { generateSchedule, hasPossiblePlan, listNeeds } from '../schedule/generate.ts'
-import { round } from '../schedule/times.ts'
+import { hasPossiblePlan, listNeeds } from '../schedule/generate.ts'
 import { topologyOf } from '../schedule/topology.ts'
+import { drawProgramSchedule, findProgramFaultS } from './program-schedules.ts'
 import {
   drawSchedule,
   possibleTemplates,
@@ -54,16 +54,6 @@ const OPERATION_TIMEOUT_MS = 2000
 
 /** Length of a storm's faults in containers, s: real systems elect leaders after seconds. */
 const CONTAINER_STORM_S = { from: 0.5, to: 6 }
-
-/** The same for programs in a run of 20 s: their elections take up to 4 s, and their retries may go on for longer. */
-const PROGRAM_STORM_S = { from: 3, to: 10 }
-const PROGRAM_RUN_S = 20
-
-const findStormLengths = ({ cluster, timeLimitS }: Hunt): typeof CONTAINER_STORM_S => {
-  if (cluster !== 'programs') return CONTAINER_STORM_S
-  const scale = Math.min(1, timeLimitS / PROGRAM_RUN_S)
-  return { from: scale * PROGRAM_STORM_S.from, to: scale * PROGRAM_STORM_S.to }
-}
 
 /**
  * The faults that are possible for a system, in the simulation or in containers. A hunt changes versions only on request:
@@ -139,7 +129,8 @@ const drawFaults = (
     .map((name) => [name, find('fault', catalog.faults, name)] as const)
     .filter(([, fault]) => hasPossiblePlan(fault, topology))
   const isReal = hunt.cluster !== 'sim'
-  const plain = hunt.cluster === 'programs' && drawPlainRun(hunt, topology, seed, catalog)
+  const isProgram = hunt.cluster === 'programs'
+  const plain = isProgram && drawForProgram(hunt, topology, seed, catalog)
   if (plain) return { schedule: plain, lenientFaults: true }
   const drawn = drawSchedule({
     kind,
@@ -147,7 +138,7 @@ const drawFaults = (
     templates: catalog.templates,
     topology,
     timeLimitS: hunt.timeLimitS,
-    ...(isReal && { stormS: findStormLengths(hunt) }),
+    ...(isReal && { stormS: isProgram ? findProgramFaultS(hunt.timeLimitS) : CONTAINER_STORM_S }),
     areFaultsEven: chance.fork('weights').int(0, 1) === 1,
     random: random(seed).fork('nemesis'),
   })
@@ -158,32 +149,20 @@ const drawFaults = (
   }
 }
 
-/** Two of three runs of a program have only the most useful fault of links, with Maelstrom's long episodes. */
-const drawPlainRun = (
+const drawForProgram = (
   hunt: Hunt,
   topology: Topology,
   seed: number,
   catalog: Catalog,
 ): Schedule | undefined => {
-  const chance = random(seed).fork('plain run')
   const names =
     hunt.faults ?? possibleFaults(hunt, find('system', catalog.systems, hunt.system), catalog)
-  const [best] = names
-    .map((name) => [name, find('fault', catalog.faults, name)] as const)
-    .filter(([, fault]) => fault.acts === 'links' && hasPossiblePlan(fault, topology))
-    .toSorted(([, a], [, b]) => (b.weight ?? 1) - (a.weight ?? 1))
-  if (best === undefined || chance.int(1, 3) === 1) return undefined
-  const { timeLimitS } = hunt
-  const faults = new Map([best])
-  // The first episode mostly comes late, because a program must have elected a leader before it can lose one.
-  const delayS = chance.int(0, 3) === 0 ? 0 : round(timeLimitS / 4)
-  const { episodes } = generateSchedule({
-    faults,
+  return drawProgramSchedule({
+    faults: new Map(names.map((name) => [name, find('fault', catalog.faults, name)])),
     topology,
-    timeLimitS: timeLimitS - delayS,
-    random: chance,
+    timeLimitS: hunt.timeLimitS,
+    random: random(seed).fork('program'),
   })
-  return { episodes: episodes.map((one) => ({ ...one, at: round(one.at! + delayS) })) }
 }
 
 /** Other options may need another snapshot, so runs in the machine draw them only this often. */
@@ -263,7 +242,10 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
         ? fc.constant<string[]>([])
         : fc.uniqueArray(fc.constantFrom(...faults), { minLength: 1, maxLength: MOST_FAULTS }),
   })
-  return fc.sample(configuration, { seed, numRuns: 1 })[0]!
+  const drawn = fc.sample(configuration, { seed, numRuns: 1 })[0]!
+  if (hunt.cluster !== 'programs') return drawn
+  // A split brain shows only with clients on both sides, and a program has too few runs to leave that to chance.
+  return { ...drawn, placement: 'spread', concurrency: Math.max(drawn.concurrency, drawn.nodes) }
 }
 
 /** The user's options, and random values for the others that a hunt varies. */

@@ -15,7 +15,7 @@ const generate = (seed: number, nodes: number, intervalS: number) => {
   }))
   const topology = { members, hasPrimaries: false, hasMaelstromFaults: true } as const
   const context = { faults, topology, timeLimitS: 20 }
-  const schedule = generateSchedule({ ...context, intervalS, random: random(seed) })
+  const schedule = generateSchedule({ ...context, intervalS, random: random(seed).fork('nemesis') })
   return checkSchedule('generated', schedule, context).episodes
 }
 

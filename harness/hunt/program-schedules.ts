@@ -1,0 +1,50 @@
+/**
+ * Schedules for hunts of Maelstrom programs. A hunt has time for only a few runs of a program, whose elections and retries take
+ * seconds. So most runs have only the fault of links that finds most bugs, in long episodes.
+ */
+import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
+import { generateSchedule, hasPossiblePlan, type ScheduleRequest } from '../schedule/generate.ts'
+import { round } from '../schedule/times.ts'
+
+type Span = { readonly from: number; readonly to: number }
+
+/** In a run of this length or more, s. Shorter runs scale them down. */
+const RUN_S = 20
+const FAULT_S: Span = { from: 3, to: 10 }
+const PAUSE_S: Span = { from: 0.2, to: 2 }
+
+const scale = ({ from, to }: Span, timeLimitS: number): Span => {
+  const factor = Math.min(1, timeLimitS / RUN_S)
+  return { from: factor * from, to: factor * to }
+}
+
+/** How long the faults of a program last, s. */
+export const findProgramFaultS = (timeLimitS: number): Span => scale(FAULT_S, timeLimitS)
+
+/** Undefined: this run gets one of the schedules that all systems get. */
+export const drawProgramSchedule = (request: ScheduleRequest): Schedule | undefined => {
+  const { topology, random } = request
+  const [best] = [...request.faults]
+    .filter(([, fault]) => fault.acts === 'links' && hasPossiblePlan(fault, topology))
+    .toSorted(([, a], [, b]) => (b.weight ?? 1) - (a.weight ?? 1))
+  const draw = random.pick([undefined, generateSchedule, drawSeries, drawSeries])
+  return best && draw?.({ ...request, faults: new Map([best]) })
+}
+
+/** Long episodes with short pauses. schism does not know the leader of a program, so it takes several tries to isolate it. */
+const drawSeries = ({ faults, topology, timeLimitS, random }: ScheduleRequest): Schedule => {
+  const [name, fault] = [...faults][0]!
+  const draw = (span: Span): number => {
+    const { from, to } = scale(span, timeLimitS)
+    return round(from + random.float() * (to - from))
+  }
+  const episodes: PlannedEpisode[] = []
+  for (let at = draw(PAUSE_S); at + findProgramFaultS(timeLimitS).from <= timeLimitS; ) {
+    const length = Math.min(draw(FAULT_S), round(timeLimitS - at))
+    // The first plan of a fault is its most severe one.
+    const plan = fault.plan(topology, random.fork(`plan ${episodes.length}`), 0)
+    episodes.push({ at, for: length, fault: name, plan })
+    at = round(at + length + draw(PAUSE_S))
+  }
+  return { episodes }
+}
