@@ -20,7 +20,9 @@ export const chooseBySeed = (hunt: Hunt, firstSeed: number, catalog: Catalog): C
 
 /** Earlier runs guide later ones: by their traits if runs are cheap, and by varying their faults if not. */
 export const chooseGuided = (hunt: Hunt, firstSeed: number, catalog: Catalog): Chooser => {
-  if (hasOwnSchedule(hunt)) return chooseBySeed(hunt, firstSeed, catalog)
+  // A guide would avoid the similar runs that a program needs (`program-schedules.ts`).
+  if (hasOwnSchedule(hunt) || hunt.cluster === 'programs')
+    return chooseBySeed(hunt, firstSeed, catalog)
   const nextSeed = countFrom(firstSeed)
   if (!backends[hunt.cluster].isInMemory) {
     const guide = new Guide(hunt, catalog)
