@@ -5,7 +5,7 @@
 import type { Checker } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
 import { findObservations } from '../shared/fault-events.ts'
-import { pluralize } from '../shared/format.ts'
+import { formatTime, pluralize } from '../shared/format.ts'
 import { isAnswer } from './availability.ts'
 
 export const completion: Checker = (history) => {
@@ -13,6 +13,11 @@ export const completion: Checker = (history) => {
   if (phase !== 'end') {
     const where = phase === undefined ? 'before its clients started' : `in the ${phase} phase`
     return { valid: 'unknown', code: 'incomplete-run', reason: `the run stopped ${where}` }
+  }
+  const [stopped] = findObservations(history, 'stopped')
+  if (stopped !== undefined) {
+    const reason = `the run was stopped at ${formatTime(stopped.time)}, after the first violation (${stopped.anomaly})`
+    return { valid: 'unknown', code: 'incomplete-run', reason }
   }
   const { attempts, answers, keys, keysRead, silentNodes, readsKeys } = countFinalReads(history)
   if (attempts > 0 && answers === 0) {

@@ -128,6 +128,8 @@ export type Observation =
   /** How far nodes' clocks are ahead of the host's, in ms, sampled while clock faults may come. */
   | { readonly kind: 'clock'; readonly offsets: Readonly<Record<string, number>> }
   | { readonly kind: 'phase'; readonly phase: 'main' | 'recovery' | 'final' | 'end' }
+  /** The main phase ends before its time limit, because a check of the history so far found this anomaly. */
+  | { readonly kind: 'stopped'; readonly anomaly: string }
   /** The whole cluster serves again after the last heal. */
   | { readonly kind: 'recovered'; readonly afterMs: number }
   /** It did not say so in the time that the run waited for it, and why. */

@@ -64,6 +64,14 @@ export const explainUnrest = (history: History): string | undefined => {
 export const isCutOff = (history: History): boolean =>
   (findObservations(history, 'phase').at(-1)?.phase ?? 'end') !== 'end'
 
+/** Added to a history that is still being written. With it, the history is cut off and has no final reads. */
+export const GROWING = {
+  type: 'info',
+  process: 'nemesis',
+  f: 'observe',
+  value: { kind: 'phase', phase: 'main' },
+} as const
+
 /** The reason why the last reads need not show the final state. */
 export const explainUnsettled = (history: History): string | undefined =>
   explainUnrest(history) ??

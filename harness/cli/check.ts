@@ -72,6 +72,10 @@ const options = {
     type: 'flag',
     summary: 'with --json: a linearization for each key, or the longest partial one',
   },
+  follow: {
+    type: 'flag',
+    summary: 'check a history while it grows, until its first violation, its end or Ctrl-C',
+  },
   ...readOptions,
   budget: { ...budgetOption, summary: 'time limit for the command, such as 10m', usually: 'none' },
   ...checkOptions,
@@ -96,10 +100,14 @@ export const checkCommand = defineCommand({
       'list-append transactions, as in Elle',
     ],
   ],
+  interrupted: 'interrupted (press Ctrl-C again to quit now)',
   run: checkHistories,
 })
 
-async function checkHistories(args: CheckArguments): Promise<readonly Conclusion[]> {
+async function checkHistories(
+  args: CheckArguments,
+  signal: AbortSignal,
+): Promise<readonly Conclusion[]> {
   const choice = parseChoice(args)
   if (args.workload !== undefined)
     await (await import('../judge/own-workloads.ts')).loadOwnWorkload(args.workload)
@@ -111,6 +119,11 @@ async function checkHistories(args: CheckArguments): Promise<readonly Conclusion
   const threads = Math.min(inputs.length, availableParallelism())
   const output = args.json ? 'json' : args.quiet ? 'headline' : 'report'
   const limits = checkLimitsOf({ ...args, 'check-timeout': args['check-timeout'] ?? args.budget })
+  if (args.follow) {
+    const { followHistory } = await import('./check-follow.ts')
+    const options = { limits, output, budgetMs: args.budget, signal } as const
+    return printVerdicts([followHistory(inputs, options)], output)
+  }
   const pool = new JudgePool(limits, output === 'json' ? 'verdict' : 'report', threads)
   const slots = new Slots(threads)
   if (args.budget === undefined) delayMoreThreads(slots, threads, paths)

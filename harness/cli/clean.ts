@@ -21,7 +21,7 @@ export const cleanCommand = defineCommand({
 async function clean(args: Arguments<typeof options>): Promise<readonly Conclusion[]> {
   await requireEngine()
   const removed = {
-    ...(await dockerCluster.clean({ all: args.all ?? false })),
+    ...(await dockerCluster.clean({ all: args.all ?? false, kept: true })),
     snapshots: cleanMachineCache(),
   }
   if (args.json) printJson(removed)

@@ -14,6 +14,7 @@ import {
   storeOf,
   storeOption,
 } from './shared-options.ts'
+import { describeKept, readStopOptions, stopOptions } from './stop-options.ts'
 import { loadGivenSystem, systemArgument, systemOptions } from './system-options.ts'
 
 export const testCommand = defineCommand({
@@ -24,6 +25,7 @@ export const testCommand = defineCommand({
     ...plugInOptions,
     ...planOption,
     ...repetitionOptions,
+    ...stopOptions,
     ...executionOptions,
     ...storeOption,
   },
@@ -59,6 +61,7 @@ export const testCommand = defineCommand({
     const isOfMachine = planFile !== undefined && readFinding(planFile)?.machine !== undefined
     const asked = parameters.cluster ?? (isOfMachine ? 'vm' : undefined)
     const cluster = await chooseCluster(system, asked, async () => !(await hasEngine(args)))
+    const onViolation = readStopOptions(args, cluster, count)
     const options = plugInOptionsOf(args)
     const request = makeRequest({ system, cluster, parameters, options, planFile, warn })
     const planNth = (nth: number) =>
@@ -70,7 +73,7 @@ export const testCommand = defineCommand({
     const jobs = function* (): Generator<Job> {
       for (let nth = 0; nth < count; nth++) {
         const spec = planNth(nth)
-        yield { spec, keep: 'always', command: spec.command }
+        yield { spec, keep: 'always', command: spec.command, ...(onViolation && { onViolation }) }
       }
     }
     const progress = createProgress(args)
@@ -82,7 +85,15 @@ export const testCommand = defineCommand({
       progress,
     }
     return withExecution(args, session, async (execution) => [
-      await runAndReport(args, { run, jobs: jobs(), count, execution, progress, signal }),
+      await runAndReport(args, {
+        run,
+        jobs: jobs(),
+        count,
+        execution,
+        progress,
+        signal,
+        review: describeKept,
+      }),
     ])
   },
 })

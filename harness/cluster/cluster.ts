@@ -36,6 +36,14 @@ export interface NodeWatch {
   stop(): void
 }
 
+/** How to reach a node after schism has ended. */
+export interface KeptNode {
+  readonly node: string
+  readonly address: string
+  /** The command that opens a shell in it. */
+  readonly shell: string
+}
+
 export interface RunningCluster extends Cluster {
   /** For the report: engine, kernel, image and digest, subnet. */
   readonly facts: Readonly<Record<string, string>>
@@ -59,6 +67,8 @@ export interface RunningCluster extends Cluster {
   saveLogs(folder: string): Promise<void>
   /** Starts all nodes again as a new cluster, with empty data. Absent if the nodes keep more than their data. */
   reset?(): Promise<void>
+  /** Instead of `down`: leaves the nodes running until `schism clean`. Absent if they end with this process. */
+  keep?(): Promise<readonly KeptNode[]>
   /** Removes everything of this run. Idempotent. @throws EnvironmentError naming what could not be removed */
   down(): Promise<void>
 }
@@ -114,10 +124,11 @@ export interface Support {
 export interface ClusterKind {
   up(request: ClusterRequest): Promise<RunningCluster>
   /**
-   * Removes what dead controllers left on this machine; with `all` also what other live ones use.
+   * Removes what dead controllers left on this machine; with `all` also what other live ones use, and with `kept`
+   * also the clusters that were left running on purpose.
    * @throws EnvironmentError naming what could not be removed
    */
-  clean(options: { readonly all: boolean }): Promise<CleanReport>
+  clean(options: { readonly all: boolean; readonly kept?: boolean }): Promise<CleanReport>
   support(): Promise<readonly Support[]>
 }
 

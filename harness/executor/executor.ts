@@ -8,11 +8,13 @@ import type { RunRecord, RunSpec, VerdictRecord } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { recordUnjudged } from '../../results/unjudged.ts'
+import type { KeptNode } from '../cluster/cluster.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import type { ReportText } from '../judge/report.ts'
 import { backends } from '../run/backends.ts'
 import type { Progress } from '../run/progress.ts'
+import type { OnViolation } from '../run/run.ts'
 import type { Requests } from '../vm/job.ts'
 import type { MachineOptions } from '../vm/machine.ts'
 
@@ -47,6 +49,8 @@ export interface Job {
   readonly commit?: Commit
   /** In the deterministic machine: continues with another disturbance from this moment on. */
   readonly branch?: NonNullable<Requests['branch']>
+  /** Only for the local executor. */
+  readonly onViolation?: OnViolation
 }
 
 export interface RunResult {
@@ -60,6 +64,8 @@ export interface RunResult {
   readonly activity?: Activity
   /** What became of the planned faults. Present with `activity`, if there is a violation. */
   readonly executed?: ExecutedSchedule
+  /** The nodes of a cluster that was left running. */
+  readonly kept?: readonly KeptNode[]
   /** For a run in memory, s. */
   readonly simulatedS?: number
   /** The duration without the wait for a free core or a worker, ms. */

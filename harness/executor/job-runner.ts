@@ -95,6 +95,7 @@ export class JobRunner {
       limits,
       reportMode: keep === 'always' ? 'report' : 'report-unless-valid',
       withActivity: isSearch,
+      onViolation: job.onViolation,
       progress,
       signal,
     })

@@ -25,6 +25,8 @@ export interface JudgeInput extends ReadOptions {
   readonly reasons?: readonly Reason[]
   /** Whether to measure the run's `Activity` too. */
   readonly withActivity?: boolean
+  /** Whether to leave the files of a run as they are. */
+  readonly isReadOnly?: boolean
   /** The verdict, if only its report is needed. */
   readonly verdict?: VerdictRecord
 }

@@ -51,6 +51,8 @@ export interface Judged {
   /** Absent if no report was requested, or if the limits did not suffice for it. */
   readonly report?: ReportText
   readonly activity?: Activity
+  /** Of a growing history: whether it has the mark of a run's end. */
+  readonly hasEnded?: true
 }
 
 /** `wrongOption`: the options fit no input. */
@@ -61,12 +63,32 @@ const judgeTask = async (task: JudgeTask): Promise<Judged> => {
   const say = (step: JudgeStep): void => task.steps.postMessage(step)
   say({ kind: 'begun' })
   const { history, notes } = await loadHistory(input)
+  if (input.isGrowing) return judgeGrowing(task, history, say)
   const { verdict, replaces } = input.verdict
     ? { verdict: input.verdict, replaces: true }
     : await runCheckers(task, history, notes, say)
   if (reportMode === 'verdict') return { verdict }
   const { reportVerdict } = await import('./report.ts')
-  return reportVerdict(input, verdict, history, { reportMode, isStored: replaces })
+  return reportVerdict(input, verdict, history, {
+    reportMode,
+    isStored: replaces && !input.isReadOnly,
+  })
+}
+
+const judgeGrowing = async (
+  { input, limits, reportMode }: JudgeTask,
+  history: History,
+  say: (step: JudgeStep) => void,
+): Promise<Judged> => {
+  const { judgePrefix } = await import('./growing/prefix.ts')
+  const judged = await judgePrefix(input, history, () => {
+    say({ kind: 'loaded' })
+    return startLimits(limits)
+  })
+  say({ kind: 'verdict', verdict: judged.verdict })
+  if (reportMode === 'verdict' || judged.verdict.valid !== false) return judged
+  const { reportVerdict } = await import('./report.ts')
+  return reportVerdict(input, judged.verdict, history, { reportMode, isStored: false })
 }
 
 const runCheckers = async (

@@ -4,6 +4,9 @@ import type { RunResult } from '../executor/executor.ts'
 import { listChangedInputs } from '../vm/machine.ts'
 import { readHistoryLines } from './stop-at.ts'
 
+const isStopMark = (line: string): boolean =>
+  line.includes('"process":"nemesis","f":"observe","value":{"kind":"stopped"')
+
 /**
  * Says where a replay leaves the history in the folder `from`; undefined if it never does.
  * @param isWhole false if the replay was stopped, so that it is only expected to be a prefix
@@ -14,7 +17,11 @@ export const describeDivergence = (
   { folder, run }: RunResult,
   isWhole = true,
 ): string | undefined => {
-  const [before, now] = [readHistoryLines(from), readHistoryLines(folder!)]
+  const lines = readHistoryLines(from)
+  // The replay goes on where `--stop-on-violation` has ended the recorded run.
+  const stop = lines.findIndex(isStopMark)
+  const end = stop === -1 ? undefined : stop
+  const [before, now] = [lines.slice(0, end), readHistoryLines(folder!).slice(0, end)]
   const at = (isWhole && before.length > now.length ? before : now).findIndex(
     (_, nth) => before[nth] !== now[nth],
   )

@@ -7,7 +7,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import {
   createRunFolder,
@@ -21,7 +21,7 @@ import {
 import type { Catalog } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import { realClock, withDeadline } from '../clock.ts'
-import type { Environment } from '../cluster/cluster.ts'
+import type { Environment, KeptNode } from '../cluster/cluster.ts'
 import { EnvironmentError, failuresOf } from '../errors.ts'
 import { mapTexts } from '../foreign-text.ts'
 import type { ReportMode } from '../judge/input.ts'
@@ -31,15 +31,24 @@ import { withReasons } from '../judge/record.ts'
 import { maskSecrets } from '../secrets.ts'
 import { type Uncaught, withUncaught } from '../uncaught.ts'
 import { cleanLogs, withCleanEvents } from './clean-records.ts'
+import type { RunContext } from './context.ts'
 import type { Progress } from './progress.ts'
 import { revealOptions } from './secret-options.ts'
-import { type RunContext, TestRun } from './test-run.ts'
+import { TestRun } from './test-run.ts'
 
 /** Executes the phases of a run, here or elsewhere. */
 export type RunPhases = Pick<
   TestRun,
   'run' | 'executeAndHeal' | 'warn' | 'close' | 'executedSchedule' | 'saveLogs' | 'removeCluster'
->
+> &
+  Partial<Pick<TestRun, 'stopEarly' | 'keepCluster'>>
+
+export interface OnViolation {
+  /** Whether the run is checked as it goes, and ends at its first violation. */
+  readonly stops: boolean
+  /** Whether its cluster is left running, unless the user has interrupted the run. */
+  readonly keepsCluster: boolean
+}
 
 export type RemoteContext = Omit<RunContext, 'environment'>
 
@@ -58,6 +67,7 @@ export interface RunOptions {
   readonly limits: CheckLimits
   readonly reportMode: ReportMode
   readonly withActivity: boolean
+  readonly onViolation?: OnViolation | undefined
   readonly progress: Progress
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
@@ -67,6 +77,7 @@ export interface StoredResult extends Reported {
   readonly folder: string
   readonly run: RunRecord
   readonly executed: ExecutedSchedule
+  readonly kept?: readonly KeptNode[]
 }
 
 /** The time for each step of the teardown, ms. After it, the next step begins. */
@@ -81,7 +92,7 @@ export const runInStore = (asked: RunOptions): Promise<StoredResult> =>
 
 const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<StoredResult> => {
   const options = { ...asked, run: withClockOrigin(asked) }
-  const { store, progress, limits, reportMode, withActivity, signal } = options
+  const { store, progress, limits, reportMode, withActivity, onViolation, signal } = options
   const revealed = revealOptions(options.run, asked.catalog)
   const folder = createRunFolder(store, options.run.id)
   writeRun(folder, options.run)
@@ -103,7 +114,11 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
     }
   }
   progress.start()
+  const stopping = onViolation?.stops ? await import('./stop-on-violation.ts') : undefined
+  const stop = (anomaly: string): void => testRun.stopEarly?.(anomaly)
+  const endWatch = stopping?.watchForViolation({ folder, limits, progress, stop })
   await testRun.executeAndHeal(handleProblem)
+  const early = await endWatch?.()
   for (const reason of await uncaught.takeReasons()) handleProblem(reason)
   if (signal.aborted) reasons.unshift(INTERRUPTION)
   await attempt('closing the history', () => testRun.close())
@@ -116,23 +131,39 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
   await attempt('saving the logs', () => testRun.saveLogs(join(folder, files.logs)))
   await attempt('masking secrets in the logs', () => cleanLogs(join(folder, files.logs)))
   const known = reasons.splice(0)
-  const [checked] = await Promise.allSettled([
-    judgeRun({ path: folder, reasons: known, withActivity }, limits, reportMode),
-    attempt('removing the cluster', () => testRun.removeCluster()),
-  ])
+  const reportAgain = (verdict: VerdictRecord) =>
+    judgeRun({ path: folder, verdict, withActivity }, limits, reportMode)
+  const check = async (): Promise<Reported> => {
+    const whole = await judgeRun({ path: folder, reasons: known, withActivity }, limits, reportMode)
+    const rescued = early && stopping?.rescueViolation(whole.verdict, early)
+    return rescued ? reportAgain(rescued) : whole
+  }
+  const checking = check()
+  let kept: readonly KeptNode[] | undefined
+  const leaveCluster = async (): Promise<void> => {
+    const hasViolation = () =>
+      checking.then(
+        ({ verdict }) => verdict.valid === false,
+        () => false,
+      )
+    if (onViolation?.keepsCluster && (await hasViolation()) && !signal.aborted)
+      await attempt('keeping the cluster', async () => {
+        kept = await testRun.keepCluster?.()
+      })
+    if (kept === undefined) await attempt('removing the cluster', () => testRun.removeCluster())
+  }
+  const [checked] = await Promise.allSettled([checking, leaveCluster()])
   for (const reason of await uncaught.takeReasons()) handleProblem(reason)
   progress.stop()
   if (checked.status === 'rejected') throw checked.reason
   let judged = checked.value
   // Rare: the containers could not be removed, or a driver threw late. The report must mention it.
-  if (reasons.length > 0) {
-    const verdict = withReasons(judged.verdict, reasons)
-    judged = await judgeRun({ path: folder, verdict, withActivity }, limits, reportMode)
-  }
+  if (reasons.length > 0) judged = await reportAgain(withReasons(judged.verdict, reasons))
   // A thread that exceeded its limits has written nothing.
   if (!existsSync(join(folder, files.verdict)))
     failuresOf(() => writeVerdict(folder, judged.verdict))
-  return { ...judged, folder, run: { ...testRun.run, options: options.run.options }, executed }
+  const run = { ...testRun.run, options: options.run.options }
+  return { ...judged, folder, run, executed, ...(kept && { kept }) }
 }
 
 /** Adds the wall-clock time at which the history starts, to align logs with it. */

@@ -3,17 +3,17 @@
  * Runs on containers in real time or in a simulation on virtual time.
  */
 
-import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
+import type { Call, Key } from '../../checkers/core/history/history.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-parameters.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
-import { type Catalog, find } from '../catalog.ts'
+import { find } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import type { Clock } from '../clock.ts'
 import { milliseconds, withDeadline } from '../clock.ts'
-import type { Environment, NodeWatch, RunningCluster } from '../cluster/cluster.ts'
+import type { KeptNode, NodeWatch, RunningCluster } from '../cluster/cluster.ts'
 import { EventStorm } from '../cluster/sim/scheduler.ts'
 import { BrokenClient, EnvironmentError, FaultWithoutEffect, messageOf } from '../errors.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
@@ -25,13 +25,14 @@ import type { System } from '../plugin/system.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
 import { succeeds } from '../promises.ts'
 import { random } from '../random.ts'
-import { type EventLog, Recorder } from '../recorder.ts'
+import { Recorder } from '../recorder.ts'
 import { listNeeds } from '../schedule/generate.ts'
 import { Injector } from '../schedule/injector.ts'
 import { healAll } from '../schedule/performer.ts'
 import { Triggers, waitsForLogs } from '../schedule/triggers.ts'
 import { AnswerTracker } from './answers.ts'
 import { runClients } from './clients.ts'
+import type { RunContext } from './context.ts'
 import { Ending } from './ending.ts'
 import { Interpreter } from './interpreter.ts'
 import { shapeChecks } from './shapes.ts'
@@ -41,23 +42,6 @@ import { watchClocks, watchLeaders } from './watchers.ts'
 
 /** Usual deadline for the cluster to become ready, at its start and after the last heal; ms. */
 const READY_MS = 60_000
-
-export interface RunContext {
-  readonly run: RunRecord
-  readonly catalog: Catalog
-  readonly environment: Environment
-  readonly log: EventLog
-  /** Called with the run's record, including facts about the cluster, once the cluster is ready. */
-  readonly onReady: (run: RunRecord) => void
-  /** Called with every event. */
-  readonly onEvent: (event: HistoryEvent) => void
-  /** Shows a line to the user. */
-  readonly printLine: (line: string) => void
-  /** Aborts when the user or an uncaught error interrupts the run. */
-  readonly signal: AbortSignal
-  /** Resolves if the aborted run does not stop. Faults are then healed without waiting for it. */
-  readonly overdue?: Promise<void>
-}
 
 /** The time for each step between the last operation and the last heal, ms. */
 const TIDY_UP_MS = 10_000
@@ -74,6 +58,8 @@ export class TestRun {
   private readonly triggers: Triggers
   private readonly stall: StallDetector
   private readonly writeFailure = new AbortController()
+  /** Aborts when the main phase is over. */
+  private readonly stopped = new AbortController()
   private readonly answers: AnswerTracker
   private readonly suspects: Suspects | undefined
   private readonly safe: ReadonlySet<string>
@@ -234,8 +220,7 @@ export class TestRun {
 
   /** Runs clients and faults in parallel until the time limit or until a fault fails. */
   private async runMainPhase(cluster: RunningCluster): Promise<void> {
-    const { run, clock, recorder, faults } = this
-    const stopped = new AbortController()
+    const { run, clock, recorder, faults, stopped } = this
     const signal = AbortSignal.any([this.signal, stopped.signal, this.writeFailure.signal])
     recorder.recordObservation({ kind: 'phase', phase: 'main' })
     const interpreter = this.startClients(cluster, run.concurrency)
@@ -267,6 +252,13 @@ export class TestRun {
     const failed = results.find((result) => result.status === 'rejected')
     if (failed) throw failed.reason
     this.writeFailure.signal.throwIfAborted()
+  }
+
+  /** Ends the main phase now, as its time limit would. */
+  stopEarly(anomaly: string): void {
+    if (this.stopped.signal.aborted) return
+    this.recorder.recordObservation({ kind: 'stopped', anomaly })
+    this.stopped.abort()
   }
 
   /** Passes the nodes' output to triggers that wait for log lines. @returns a function that stops it */
@@ -387,6 +379,10 @@ export class TestRun {
 
   async saveLogs(folder: string): Promise<void> {
     await this.cluster?.saveLogs(folder)
+  }
+
+  async keepCluster(): Promise<readonly KeptNode[] | undefined> {
+    return this.cluster?.keep?.()
   }
 
   async removeCluster(): Promise<void> {

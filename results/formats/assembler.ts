@@ -14,6 +14,7 @@ import {
   HistoryError,
 } from '../../checkers/core/history/history.ts'
 import { primitive } from '../../checkers/core/model.ts'
+import { GROWING } from '../../checkers/shared/quiescence.ts'
 import { excerpt, type RawEvent, type ReadOptions, type Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { isPair, pairOf } from './jepsen.ts'
@@ -76,6 +77,10 @@ export class HistoryAssembler implements Sink {
   /** The history, behind the last event. @throws FormatError for keys that were asked for and are not there */
   end(): { readonly history: History; readonly notes: readonly string[] } {
     const { name, options, kept } = this
+    if (kept !== undefined && options.isGrowing === true)
+      throw new FormatError(
+        `${name}: the first operation has no invocation: expected invocations in a growing history, because a later line could come first`,
+      )
     if (kept !== undefined) this.release(kept)
     if (this.backwards !== undefined)
       this.note(
@@ -93,7 +98,14 @@ export class HistoryAssembler implements Sink {
       )
     if (told || options.independent === true) this.builder.separate(pairOf)
     if (this.jepsen && options.failedCas !== 'observe') this.builder.explainFailures()
+    if (options.isGrowing === true) this.markAsGrowing()
     return { history: this.builder.build(), notes: this.notes }
+  }
+
+  private markAsGrowing(): void {
+    const { length, timed, columns } = this.builder.build()
+    const index = (columns.index.at(-1) ?? -1) + 1
+    this.builder.add({ ...GROWING, index, time: timed ? columns.time.at(-1)! : length })
   }
 
   private release(kept: readonly HeldEvent[]): void {

@@ -32,6 +32,8 @@ export interface ReadOptions {
   readonly failedCas?: 'observe' | 'drop' | undefined
   /** Whether the times of the events are their order, and not the lines: for logs of several clients in one file. */
   readonly sortByTime?: boolean
+  /** Whether the file is still being written: only whole lines count, and the history ends with `GROWING`. */
+  readonly isGrowing?: boolean
 }
 
 export interface Format {

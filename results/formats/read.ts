@@ -10,6 +10,7 @@ import { HistoryAssembler } from './assembler.ts'
 import { edn } from './edn.ts'
 import { excerpt, type Format, type FormatName, type ReadOptions } from './format.ts'
 import { FormatError } from './format-error.ts'
+import { fillWithWholeLines } from './growing.ts'
 import { jepsenLog, porcupineEtcd } from './jepsen-log.ts'
 import { json } from './json.ts'
 import { jsonl } from './jsonl.ts'
@@ -38,7 +39,8 @@ export const readRunHistory = (path: string, options: ReadOptions = {}) => {
 
 const readAndClose = (file: number, path: string, options: ReadOptions) => {
   try {
-    return readFrom((buffer, from, most) => readSync(file, buffer, from, most, null), path, options)
+    const fill: Fill = (buffer, from, most) => readSync(file, buffer, from, most, null)
+    return readFrom(options.isGrowing ? fillWithWholeLines(file) : fill, path, options)
   } finally {
     closeSync(file)
   }
@@ -84,9 +86,15 @@ const HEAD = 1 << 20
 const readFrom = (fill: Fill, name: string, options: ReadOptions) => {
   const source = new Source(name, fill)
   const head = source.text(source.at, Math.min(source.end, HEAD))
-  if (head.trim() === '')
+  const isEmpty = head.trim() === ''
+  if (isEmpty && !options.isGrowing)
     throw new FormatError(`${name}: the file is empty: expected a history, one event a line`)
-  const format = formatOf(head, name, options.format)
+  // A file without a line yet fits this format with every option.
+  const format = isEmpty ? edn : formatOf(head, name, options.format)
+  if (options.isGrowing && format === json)
+    throw new FormatError(
+      `${name}: found one JSON array: expected one event a line in a growing history`,
+    )
   if (options.independent !== undefined && !format.jepsen)
     throw new FormatError(
       `${name}: only Jepsen's formats have independent keys: found ${format.name}`,

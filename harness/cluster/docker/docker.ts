@@ -12,13 +12,13 @@ import { refuseMissing } from './abilities.ts'
 import { type Agent, startAgent } from './agent.ts'
 import type { PreparedImage } from './build.ts'
 import { agentStorage, storageFor } from './disks/storage.ts'
-import { describeEngine, type Engine, type EngineInfo, openEngine } from './engine.ts'
+import { attempt, describeEngine, type Engine, type EngineInfo, openEngine } from './engine.ts'
 import { type Images, prepareImages } from './images.ts'
 import { labelOf, labelsOfRun } from './labels.ts'
 import { containerName } from './node.ts'
 import { startNodes } from './nodes.ts'
 import { subnetOf } from './planned-subnet.ts'
-import { clean, removeLabelled, removeOldImages, removeOnAllHosts } from './remove.ts'
+import { clean, listKeptRuns, removeLabelled, removeOldImages, removeOnAllHosts } from './remove.ts'
 import { runningCluster } from './running-cluster.ts'
 import type { Subnet } from './subnet.ts'
 import { refuseRemote, support } from './support.ts'
@@ -65,6 +65,8 @@ const removeLeftovers = async (engine: Engine, { progress }: ClusterRequest): Pr
     const { containers } = await clean(engine, { all: false })
     if (containers.length > 0)
       progress(`removed ${containers.length} containers that earlier runs left`)
+    for (const id of await listKeptRuns(engine))
+      progress(`the cluster of run ${id} is still kept; "schism clean" removes it`)
   } catch (error) {
     if (!(error instanceof EnvironmentError)) throw error
     progress(`warning: ${error.message}`)
@@ -135,8 +137,17 @@ export const startContainers = async (
       ...(isOverlay && { hosts: places.join(', ') }),
     },
     remove: () => removeRun(engine, runId),
+    markAsKept: () => markAsKept(engine, runId),
   })
 }
+
+const markAsKept = (engine: Engine, runId: string) =>
+  attempt('mark the cluster as kept', () =>
+    engine.createVolume({
+      Name: `schism-${runId}.kept`,
+      Labels: { ...labelsOfRun(runId), [labelOf.kept]: 'yes' },
+    }),
+  )
 
 /** The cluster's own members, followed by the spare one if a fault may add a node. */
 export const membersOf = ({ system, nodes, needs = {} }: ClusterRequest): readonly Member[] => {

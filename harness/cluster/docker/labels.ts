@@ -19,6 +19,8 @@ export const labelOf = {
   member: 'schism.member',
   /** Nodes with file systems of their own, and their agent. The value is an image that has the tools to thaw them. */
   disks: 'schism.disks',
+  /** An empty volume that marks its run as kept for inspection, because the labels of a container cannot change. */
+  kept: 'schism.kept',
   /** An image that schism built, by its name. */
   image: 'schism.image',
   /** The id of the base image that it was built on. */

@@ -23,6 +23,8 @@ import { cleanTempFolders } from './temp-folder.ts'
 export interface CleanOptions {
   /** Also remove the live runs of other processes in our PID namespace. */
   readonly all: boolean
+  /** Also remove the clusters that were left running on purpose. */
+  readonly kept?: boolean
   /** See `START_MS`. */
   readonly startMs?: number
 }
@@ -30,14 +32,16 @@ export interface CleanOptions {
 /** Removes what dead controllers left; never what this process uses. */
 export const clean = async (
   engine: Engine,
-  { all, startMs }: CleanOptions,
+  { all, kept = false, startMs }: CleanOptions,
 ): Promise<Omit<CleanReport, 'images'>> => {
   const engines = [engine, ...openOtherEngines().map((other) => other.engine)]
   // An engine that does not answer is reported below. It may have the live agent of any run.
   const dead = await Promise.all(engines.map(listOwned))
     .then((lists) => findAbandonedRuns(lists.flat(), startMs))
     .catch(() => new Set<string>())
+  const spared = kept ? [] : await listKeptRuns(engine)
   const isLeft = (labels: Labels): boolean => {
+    if (spared.includes(labels[labelOf.run]!)) return false
     const controller = controllerOf(labels)
     if (controller === ownController()) return false
     const liveness = findLiveness(controller)
@@ -49,6 +53,12 @@ export const clean = async (
   ])
   return { ...removed, folders }
 }
+
+/** The IDs of the runs whose clusters were left running on purpose. */
+export const listKeptRuns = async (engine: Engine): Promise<readonly string[]> =>
+  (await listVolumes(engine)).flatMap(({ labels }) =>
+    labels[labelOf.kept] ? [labels[labelOf.run]!] : [],
+  )
 
 const listOwned = async (engine: Engine): Promise<readonly Owned[]> => {
   const lists = await Promise.all(

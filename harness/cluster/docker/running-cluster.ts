@@ -20,7 +20,7 @@ import { joinClocks, joinDisks, joinProcesses, joinResources } from './join-host
 import { readOutput, saveLogs } from './logs.ts'
 import { nodeMessages } from './messages.ts'
 import { nodeNetwork } from './network.ts'
-import { type DockerNode, writeFiles } from './node.ts'
+import { containerName, type DockerNode, writeFiles } from './node.ts'
 import { nodeProcesses } from './processes.ts'
 import { awaitReady } from './ready.ts'
 import { nodeResources } from './resources.ts'
@@ -35,6 +35,8 @@ interface Parts {
   readonly hosts: readonly { readonly engine: Engine; readonly agent: Agent }[]
   /** Removes everything of the run. */
   readonly remove: () => Promise<unknown>
+  /** Keeps later runs from removing it as a leftover. */
+  readonly markAsKept: () => Promise<unknown>
   readonly images: Images
   /** The system's nodes, followed by spare ones. */
   readonly nodes: readonly DockerNode[]
@@ -125,13 +127,36 @@ export const runningCluster = (parts: Parts): RunningCluster => {
           },
         }
       : {}),
-    down: async () => {
-      for (const { capability } of clocks) capability.close()
-      for (const { agent } of hosts) agent.close()
-      await parts.remove()
-    },
+    ...endingsOf(parts, nodes, clocks),
   }
   return running
+}
+
+/** The two ways in which a run leaves its cluster. */
+const endingsOf = (
+  { hosts, peers, request, markAsKept, remove }: Parts,
+  nodes: readonly DockerNode[],
+  clocks: readonly { readonly capability: { close(): void } }[],
+): Pick<RunningCluster, 'keep' | 'down'> => {
+  const disconnect = (): void => {
+    for (const { capability } of clocks) capability.close()
+    for (const { agent } of hosts) agent.close()
+  }
+  return {
+    keep: async () => {
+      await markAsKept()
+      disconnect()
+      return nodes.map(({ name }) => ({
+        node: name,
+        address: findNode(peers, name).address,
+        shell: `docker exec -it ${containerName(request.runId, name)} sh`,
+      }))
+    },
+    down: async () => {
+      disconnect()
+      await remove()
+    },
+  }
 }
 
 const processesOf = ({ hosts, nodes }: Parts, exits: ExitWatcher): Processes =>

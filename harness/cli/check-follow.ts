@@ -1,0 +1,87 @@
+/** `schism check --follow`: checks a history while it grows. */
+import { existsSync, statSync } from 'node:fs'
+import { errorsOf, hasReason, type Reason } from '../../results/outcome.ts'
+import { monotonicMs } from '../clock.ts'
+import { UsageError } from '../errors.ts'
+import { follow } from '../judge/growing/follow.ts'
+import type { JudgeInput, ReportMode } from '../judge/input.ts'
+import type { CheckLimits } from '../judge/limits.ts'
+import { JudgePool } from '../judge/pool.ts'
+import { withReasons } from '../judge/record.ts'
+import type { Judged } from '../judge/worker.ts'
+import { Progress } from '../run/progress.ts'
+
+export interface FollowOptions {
+  readonly limits: CheckLimits
+  readonly output: 'json' | 'report' | 'headline'
+  /** How long to follow, ms; absent: until the history ends. */
+  readonly budgetMs: number | undefined
+  readonly signal: AbortSignal
+}
+
+/** The time limit of the last check after Ctrl-C, ms. */
+const LAST_CHECK_MS = 5000
+
+/** The least time between two lines of progress, ms. */
+const PROGRESS_MS = 10_000
+
+/** @returns the first settled violation, the verdict of the whole history, or what is known at Ctrl-C */
+export const followHistory = async (
+  inputs: readonly JudgeInput[],
+  options: FollowOptions,
+): Promise<Judged> => {
+  const input = chooseInput(inputs)
+  const { limits, output, budgetMs } = options
+  const reportMode: ReportMode = output === 'json' ? 'verdict' : 'report'
+  const progress = new Progress(output === 'report' ? 'loud' : 'quiet')
+  const budget = budgetMs === undefined ? [] : [AbortSignal.timeout(budgetMs)]
+  const signal = AbortSignal.any([options.signal, ...budget])
+  let known: Judged | undefined
+  let printedAt = Number.NEGATIVE_INFINITY
+  const onCheck = (judged: Judged): void => {
+    known = judged
+    if (judged.hasEnded || monotonicMs() < printedAt + PROGRESS_MS) return
+    printedAt = monotonicMs()
+    progress.printLine(judged.verdict.reasons[0]!.message)
+  }
+  const result = await follow({ input, limits, reportMode, signal, onCheck })
+  if (typeof result !== 'string') return result
+  const pool = new JudgePool(limits, reportMode, 1)
+  // The run writes its own verdict, which also knows what went wrong around it.
+  const checkWhole = () => pool.judge({ ...input, isReadOnly: true })
+  try {
+    if (result === 'ended') return await checkWhole()
+    const last = await pool.judge(
+      { ...input, isGrowing: true },
+      Math.min(limits.timeoutMs, LAST_CHECK_MS),
+    )
+    if (last.hasEnded) return await checkWhole()
+    if (last.verdict.valid === false || errorsOf(last.verdict).length > 0) return last
+    const best = hasReason(last.verdict, 'out-of-time') ? (known ?? last) : last
+    return sayWhatIsKnown(best, options.signal.aborted ? 'interrupted' : 'not-run')
+  } finally {
+    pool.close()
+  }
+}
+
+const sayWhatIsKnown = ({ verdict }: Judged, code: Reason['code']): Judged => {
+  const why = code === 'interrupted' ? 'interrupted' : 'the time limit (--budget) is over'
+  const message = `${why}: ${verdict.reasons[0]!.message}; if the history is whole, check it without --follow`
+  return { verdict: withReasons({ ...verdict, reasons: [] }, [{ code, message }]) }
+}
+
+/** @throws UsageError */
+const chooseInput = (inputs: readonly JudgeInput[]): JudgeInput => {
+  const input = inputs[0]!
+  const { path, sortByTime } = input
+  if (inputs.length > 1)
+    throw new UsageError(`--follow: found ${inputs.length} histories: expected one`)
+  if (sortByTime)
+    throw new UsageError(
+      '--follow: cannot be combined with --sort-by-time, because a later line may come first',
+    )
+  const stats = existsSync(path) ? statSync(path) : undefined
+  if (path === '-' || (stats !== undefined && !stats.isFile() && !stats.isDirectory()))
+    throw new UsageError(`--follow: ${path} can be read only once: expected a file or a run`)
+  return input
+}

@@ -1,0 +1,128 @@
+/**
+ * Which anomalies of a growing history are settled, so that no later event can undo them. Only those may stop a run.
+ *
+ * - An open operation counts as one with an unknown outcome, which covers every way in which it can end.
+ * - The history ends with the mark `GROWING`, so no checker takes its last reads for final ones.
+ * - Whatever may still arrive (a message that nobody has got, a job that has not finished) is left out below.
+ * - Levels without real time let a read see a later write: see `unique-writes.ts`.
+ *
+ * A checker or an anomaly that is not listed waits for the end of the history. So a new one cannot cause a false alarm.
+ */
+import type { Anomaly, Checker, InitialValues } from '../../../checkers/core/checker.ts'
+import { knowsAllWriters } from './unique-writes.ts'
+
+/** All anomalies of a checker, some types, or those whose reads have known writers. */
+type Rule = 'all' | readonly string[] | 'known-writers'
+
+const withoutRealTime = [
+  'sequential',
+  'causal',
+  'causal-memory',
+  'causal-convergence',
+  'pram',
+  'consistent-prefix',
+  'writes-follow-reads',
+  'monotonic-writes',
+  'monotonic-reads',
+  'read-your-writes',
+  'bounded-staleness',
+  'spectrum',
+  'list-append',
+  'rw-register',
+  'long-fork',
+  'write-skew',
+  'dirty-read',
+  'causal-reverse',
+  'monotonic',
+]
+
+const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
+  ...withoutRealTime.map((name) => [name, 'known-writers'] as const),
+  ...Object.entries<Rule>({
+    'run-processes': 'all',
+    'run-answers': 'all',
+    linearizable: 'all',
+    'linearizable-writes': 'all',
+    set: 'all',
+    counter: 'all',
+    predicate: 'all',
+    'lock-safety': 'all',
+    'election-safety': 'all',
+    'unique-ids': 'all',
+    'watch-order': 'all',
+    commands: 'all',
+    echo: 'all',
+    bank: ['wrong-total', 'negative-value', 'missing-account', 'nil-balance'],
+    'total-queue': ['unexpected', 'duplicated'],
+    eventual: ['duplicated'],
+    'strong-eventual': ['divergence', 'phantom', 'wrong-state', 'reversed-timestamps'],
+    broadcast: ['duplicated', 'phantom', 'fifo-order', 'causal-order', 'total-order'],
+    delivery: ['phantom', 'lost', 'reordered', 'duplicated'],
+    'file-contents': ['lost', 'inconsistent', 'phantom', 'duplicated'],
+    'job-output': ['wrong-output', 'lost'],
+    'saga-outcome': ['incomplete', 'uncompensated', 'duplicated', 'changed-outcome', 'lost'],
+    watch: [
+      'out-of-order',
+      'duplicated',
+      'split-transaction',
+      'before-start',
+      'after-progress',
+      'phantom',
+      'altered',
+      'missing',
+      'unreadable',
+    ],
+    log: [
+      'inconsistent-offsets',
+      'duplicate',
+      'unexpected',
+      'poll-skip',
+      'int-poll-skip',
+      'nonmonotonic-poll',
+      'int-nonmonotonic-poll',
+      'nonmonotonic-send',
+      'int-nonmonotonic-send',
+      'precommitted-read',
+      'G1a',
+      'G1c',
+    ],
+  }),
+])
+
+export interface Context extends InitialValues {
+  /** What the user chose with `--model`. The checkers of transactions go by the names of their levels. */
+  readonly model?: string
+}
+
+/** A workload may add a word to the name of a checker that it uses twice: `broadcast fifo`. */
+const findRule = (name: string, { model }: Context): Rule | undefined =>
+  rules.get(model === 'list-append' || model === 'rw-register' ? model : name.split(' ')[0]!)
+
+/**
+ * The checkers that can find settled anomalies, changed to report only those. They are never valid, and expect a history
+ * that ends with `GROWING`.
+ */
+export const keepSettled = (
+  checkers: Readonly<Record<string, Checker>>,
+  context: Context = {},
+): Readonly<Record<string, Checker>> =>
+  Object.fromEntries(
+    Object.entries(checkers).flatMap(([name, check]) => {
+      const rule = findRule(name, context)
+      return rule === undefined ? [] : [[name, restrict(check, rule, context)]]
+    }),
+  )
+
+const restrict =
+  (check: Checker, rule: Rule, context: Context): Checker =>
+  (history, limits) => {
+    const verdict = check(history, limits)
+    const isSettled = ({ type, ops }: Anomaly): boolean =>
+      rule === 'known-writers'
+        ? knowsAllWriters(history, ops, context)
+        : rule === 'all' || rule.includes(type)
+    const [first, ...rest] = verdict.valid === false ? verdict.anomalies.filter(isSettled) : []
+    return first === undefined
+      ? { valid: 'unknown', code: 'incomplete-run', reason: 'the history has not ended' }
+      : { ...verdict, valid: false, anomalies: [first, ...rest] }
+  }

@@ -1,0 +1,55 @@
+/**
+ * `--stop-on-violation`: checks a run while it goes on, and ends its main phase at the first settled violation. The run
+ * then ends as at its time limit, with final reads, so that the ordinary check judges a whole history.
+ */
+import { hasReason } from '../../results/outcome.ts'
+import type { VerdictRecord } from '../../results/run.ts'
+import { messageOf } from '../errors.ts'
+import { follow } from '../judge/growing/follow.ts'
+import type { CheckLimits } from '../judge/limits.ts'
+import { withReasons } from '../judge/record.ts'
+import type { Progress } from './progress.ts'
+
+export interface StopContext {
+  readonly folder: string
+  readonly limits: CheckLimits
+  readonly progress: Progress
+  readonly stop: (anomaly: string) => void
+}
+
+/** @returns a function that ends the checks, and returns the violation that they found, if any. It never rejects. */
+export const watchForViolation = (
+  context: StopContext,
+): (() => Promise<VerdictRecord | undefined>) => {
+  const ended = new AbortController()
+  const found = findViolation(context, ended.signal).catch((error: unknown) => {
+    context.progress.printLine(`the run is no longer checked as it goes: ${messageOf(error)}`)
+    return undefined
+  })
+  return () => {
+    ended.abort()
+    return found
+  }
+}
+
+const findViolation = async (
+  { folder, limits, progress, stop }: StopContext,
+  signal: AbortSignal,
+) => {
+  const result = await follow({ input: { path: folder }, limits, reportMode: 'verdict', signal })
+  if (typeof result === 'string') return undefined
+  const { anomalies, reasons } = result.verdict
+  if (anomalies[0] === undefined) throw new Error(reasons[0]?.message)
+  progress.printLine(`violation: ${anomalies[0].summary}`)
+  stop(anomalies[0].type)
+  return result.verdict
+}
+
+/** The early verdict, if a limit has kept the check of the whole history from finding the violation again. */
+export const rescueViolation = (
+  whole: VerdictRecord,
+  early: VerdictRecord,
+): VerdictRecord | undefined => {
+  const wasLimited = hasReason(whole, 'out-of-time') || hasReason(whole, 'out-of-memory')
+  return whole.valid !== false && wasLimited ? withReasons(early, whole.reasons) : undefined
+}

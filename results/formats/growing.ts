@@ -1,0 +1,28 @@
+/** Reads a file to which another process still appends. */
+import { fstatSync, readSync } from 'node:fs'
+import type { Fill } from './source.ts'
+
+const CHUNK_BYTES = 1 << 16
+
+/** Supplies the lines that are complete now. Half a line may look whole: `read 1` may become `read 12`. */
+export const fillWithWholeLines = (file: number): Fill => {
+  const end = findLastLineEnd(file)
+  let done = 0
+  return (buffer, from, most) => {
+    const length = readSync(file, buffer, from, Math.min(most, end - done), done)
+    done += length
+    return length
+  }
+}
+
+/** The offset behind the last line end; 0 if there is none. */
+const findLastLineEnd = (file: number): number => {
+  const chunk = Buffer.alloc(CHUNK_BYTES)
+  for (let end = fstatSync(file).size; end > 0; end -= CHUNK_BYTES) {
+    const start = Math.max(0, end - CHUNK_BYTES)
+    const length = readSync(file, chunk, 0, end - start, start)
+    const at = chunk.subarray(0, length).lastIndexOf('\n')
+    if (at >= 0) return start + at + 1
+  }
+  return 0
+}
