@@ -17,7 +17,7 @@ export const completion: Checker = (history) => {
   const [stopped] = findObservations(history, 'stopped')
   if (stopped !== undefined) {
     const reason = `the run was stopped at ${formatTime(stopped.time)}, after the first violation (${stopped.anomaly})`
-    return { valid: 'unknown', code: 'incomplete-run', reason }
+    return { valid: 'unknown', code: 'incomplete-run', reason, notes: [reason] }
   }
   const { attempts, answers, keys, keysRead, silentNodes, readsKeys } = countFinalReads(history)
   if (attempts > 0 && answers === 0) {

@@ -27,7 +27,7 @@ import { succeeds } from '../promises.ts'
 import { random } from '../random.ts'
 import { Recorder } from '../recorder.ts'
 import { listNeeds } from '../schedule/generate.ts'
-import { Injector } from '../schedule/injector.ts'
+import { Injector, STOPPED } from '../schedule/injector.ts'
 import { healAll } from '../schedule/performer.ts'
 import { Triggers, waitsForLogs } from '../schedule/triggers.ts'
 import { AnswerTracker } from './answers.ts'
@@ -258,7 +258,7 @@ export class TestRun {
   stopEarly(anomaly: string): void {
     if (this.stopped.signal.aborted) return
     this.recorder.recordObservation({ kind: 'stopped', anomaly })
-    this.stopped.abort()
+    this.stopped.abort(STOPPED)
   }
 
   /** Passes the nodes' output to triggers that wait for log lines. @returns a function that stops it */

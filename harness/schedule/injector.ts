@@ -28,6 +28,9 @@ class Deferred {
   })
 }
 
+/** As the reason of the signal: the remaining episodes are left out on purpose, and need no warning. */
+export const STOPPED = 'the run was stopped at a violation'
+
 export class Injector {
   /** The last episode of each fault that waits for its turn. */
   private readonly queues = new Map<string, Promise<void>>()
@@ -62,8 +65,11 @@ export class Injector {
         }),
       ),
     )
-    for (const number of this.options.schedule.episodes.keys())
-      if (!this.performer.isOver(number)) this.recordSkipped(number, 'the main phase ended first')
+    for (const number of this.options.schedule.episodes.keys()) {
+      if (this.performer.isOver(number)) continue
+      if (signal.reason === STOPPED) this.performer.recordSkipped(number, STOPPED)
+      else this.recordSkipped(number, 'the main phase ended first')
+    }
     const failed = results.find((result) => result.status === 'rejected')
     if (failed) throw failed.reason
   }

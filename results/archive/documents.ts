@@ -87,6 +87,10 @@ export const documents: Readonly<Record<string, z.ZodObject>> = {
     folder: z.string().exactOptional().describe('folder of the first run with the worst outcome'),
     results: z.array(verdictRecord).describe('one verdict per run'),
     repeated: violationShare.exactOptional().describe('with --runs'),
+    kept: z
+      .array(z.object({ node: z.string(), address: z.string(), shell: z.string() }))
+      .exactOptional()
+      .describe('with --keep-cluster: the nodes that still run'),
   }),
   hunt: versioned({
     ...conclusion,

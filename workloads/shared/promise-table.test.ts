@@ -7,6 +7,7 @@ import {
   consistencyModels,
   implies,
 } from '../../checkers/shared/promises.ts'
+import { runsOf } from '../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../harness/catalog.ts'
 import { defaultsOf } from '../../harness/define.ts'
 import {
@@ -19,6 +20,7 @@ import {
 } from '../../harness/generators/index.ts'
 import { type Call, type Generator, type Key, random, type Workload } from '../../harness/index.ts'
 import { canJudge, findLevel } from '../../harness/judge/promise.ts'
+import { findStops } from '../../harness/testing/prefixes.ts'
 import { simulate } from '../../harness/testing/simulate.ts'
 import { fileStores, outboxStores, queueStores, watchStores } from '../testing/message-stores.ts'
 import { counterStores, registerStores, setStores } from '../testing/object-stores.ts'
@@ -179,6 +181,10 @@ describe.each([...workloads.keys()].filter(findStores))('%s', (name) => {
         const about = `a store that keeps ${kept}, under ${promise}`
         if (implies(kept, promise)) {
           expect(isViolation(all), about).toBe(false)
+          if (promise === strongest) {
+            const { checkers } = planAt(workload, promise, 1)
+            expect(findStops(history, checkers, runsOf(8)), `prefixes of ${about}`).toEqual([])
+          }
           // A weaker promise may need later final reads.
           const own = all.every(isValid)
             ? all

@@ -1,0 +1,82 @@
+/** `schism check --follow` and `schism test --stop-on-violation`, from the command line. */
+import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { expect, test } from 'vitest'
+import { commandIn } from '../testing/command.ts'
+
+const cwd = mkdtempSync(join(tmpdir(), 'schism-follow-'))
+const schism = commandIn({ cwd })
+
+const operation = (f: string, value: unknown, result = value): string =>
+  `${JSON.stringify({ process: 0, type: 'invoke', f, value })}\n${JSON.stringify({ process: 0, type: 'ok', f, value: result })}\n`
+const END = '{"process":"nemesis","type":"info","f":"observe","value":{"kind":"phase","phase":"end"}}\n'
+
+/** Follows a file that gets its second piece after a while. */
+const followPieces = async (first: string, second: string, ...options: string[]) => {
+  const file = join(cwd, 'history')
+  writeFileSync(file, first)
+  const ended = schism('check', '--follow', file, ...options)
+  await delay(1000)
+  appendFileSync(file, second)
+  return ended
+}
+
+test('a file that is empty at first is followed until its first violation', async () => {
+  const stale = operation('write', 1) + operation('write', 2) + operation('read', null, 1)
+  const { exitCode, stdout } = await followPieces('', `${stale}{"process":0,"ty`)
+  expect(stdout).toContain('found in the first 6 events')
+  expect(exitCode).toBe(1)
+})
+
+test('at the end mark, the ordinary check judges what had to wait', async () => {
+  const { exitCode, stdout } = await followPieces(operation('add', 1) + operation('read', null, []), END, '--json')
+  expect(JSON.parse(stdout).results).toMatchObject([{ events: 5, anomalies: [{ type: 'lost' }] }])
+  expect(exitCode).toBe(1)
+})
+
+test('half a line is not read, and Ctrl-C prints what is known', async () => {
+  const lines = ['invoke\t:write\t12', 'ok\t:write\t12', 'invoke\t:read\tnil', 'ok\t:read\t1']
+  writeFileSync(join(cwd, 'log'), lines.map((line) => `INFO  jepsen.util - 0\t:${line}`).join('\n'))
+  expect((await schism('check', 'log', '--quiet')).exitCode).toBe(1)
+  const others = process.listeners('SIGINT')
+  const findHandler = () => process.listeners('SIGINT').find((one) => !others.includes(one))
+  const ended = schism('check', '--follow', 'log')
+  await expect.poll(findHandler).toBeDefined()
+  findHandler()!('SIGINT')
+  const { exitCode, stdout } = await ended
+  expect(stdout).toContain('no violation is certain in the first 3 events')
+  expect(exitCode).toBe(130)
+})
+
+test('a stopped run has the violation in its history, and exits with 1', async () => {
+  const { exitCode, stdout } = await schism(
+    ...'test multi-leader --cluster sim --workload sessions --promise linearizable'.split(' '),
+    ...'--seed 1 --rate 5 --time-limit 20000 --stop-on-violation --json'.split(' '),
+  )
+  const { folder, results } = JSON.parse(stdout)
+  expect(results[0].checkers.linearizable.valid).toBe(false)
+  expect(exitCode).toBe(1)
+  const history = readFileSync(join(folder, 'history.jsonl'), 'utf8')
+  expect(history).toMatch(/"kind":"stopped".*"phase":"final".*"phase":"end"/s)
+  expect(readFileSync(join(folder, 'run.json'), 'utf8')).not.toMatch(/stop-?on-?violation/i)
+
+  const live = join(cwd, 'live')
+  cpSync(folder, live, { recursive: true })
+  rmSync(join(live, 'verdict.json'))
+  writeFileSync(join(live, 'history.jsonl'), history.slice(0, history.indexOf('"kind":"stopped"')))
+  expect((await schism('check', '--follow', live, '--quiet')).exitCode).toBe(1)
+  expect(existsSync(join(live, 'verdict.json')), 'a follower writes no verdict').toBe(false)
+})
+
+test.each([
+  ['check --follow -', 'can be read only once'],
+  ['check --follow a.jsonl b.jsonl', 'found 2 histories'],
+  ['check --follow a.jsonl --sort-by-time', 'a later line may come first'],
+  ['test raft --cluster vm --stop-on-violation', 'does not work with --cluster vm'],
+  ['test raft --cluster sim --keep-cluster', 'only works with containers'],
+])('%s is refused in one line', async (command, message) => {
+  const { exitCode, stderr } = await schism(...command.split(' '))
+  expect([exitCode, stderr.split('\n')]).toEqual([254, [expect.stringContaining(message)]])
+})

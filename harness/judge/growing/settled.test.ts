@@ -1,0 +1,106 @@
+/**
+ * No prefix of a correct history may stop a run. `workloads/shared/promise-table.test.ts` does the same for each promise,
+ * with stores that keep nothing stronger.
+ */
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
+import { type EventInput, History } from '../../../checkers/core/history/history.ts'
+import { log } from '../../../checkers/data-types/log/index.ts'
+import { correctLogs, logHistories } from '../../../checkers/testing/log.ts'
+import { runsOf } from '../../../checkers/testing/runs.ts'
+import { loadCatalog } from '../../catalog.ts'
+import { findStops } from '../../testing/prefixes.ts'
+import { drawRun, playRun, targetsOf } from '../../testing/trials.ts'
+import type { CheckerChoice } from '../input.ts'
+import { planWorkload } from '../plan-workload.ts'
+import { selectCheckers } from '../select.ts'
+
+const catalog = await loadCatalog()
+
+/** For each workload, the reference system that has it and lags most. */
+const systems = {
+  broadcast: ['broadcast'],
+  crdt: ['crdt'],
+  dynamo: ['read-write', 'removable-set', 'set'],
+  aurora: ['multi-register'],
+  frangipani: ['directories'],
+  gfs: ['files'],
+  'multi-leader': ['ids', 'sessions'],
+  leases: ['election', 'lock'],
+  mapreduce: ['jobs'],
+  outbox: ['deliveries'],
+  saga: ['sagas'],
+  'transactional-store': ['bank', 'causal-reverse', 'dirty-read', 'list-append', 'long-fork', 'monotonic', 'predicate', 'rw-register', 'write-skew'],
+  'zookeeper-like': ['register', 'watch', 'watch-order'],
+}
+const pairs = Object.entries(systems).flatMap(([system, workloads]) => workloads.map((workload) => [workload, system] as const))
+
+test('every workload has a test of its prefixes', () => {
+  // A plan has the commands, and each answer is judged alone. The test of the promise table has the queue.
+  const tested = [...pairs.map(([workload]) => workload), 'log', 'queue', 'commands']
+  expect(tested.toSorted()).toEqual([...catalog.workloads.keys()].toSorted())
+})
+
+test.each(pairs)('no prefix of a correct run of %s, on %s with faults, stops it', async (workload, system) => {
+  for (let seed = 1; seed <= runsOf(1); seed++) {
+    const run = { ...drawRun(targetsOf(system, 2)({}, { workload }), seed), rate: 40 }
+    const { simulated, outcome } = await playRun(run)
+    expect(outcome).not.toBe('violation')
+    const { checkers } = planWorkload(run, catalog.workloads.get(workload)!)
+    expect(findStops(simulated.history, checkers, 12), `seed ${seed}`).toEqual([])
+  }
+})
+
+test('no prefix of a log stops it unless the whole log is a violation', () => {
+  fc.assert(
+    fc.property(fc.oneof(correctLogs, logHistories), (history) => {
+      if (log(history, unlimited).valid !== false) expect(findStops(history, { log })).toEqual([])
+    }),
+    { numRuns: runsOf(200) },
+  )
+})
+
+const operation = (process: number, f: string, value: unknown, result = value): EventInput[] => [
+  { process, f, type: 'invoke', value },
+  { process, f, type: 'ok', value: result },
+]
+const read = (process: number, value: unknown) => operation(process, 'read', null, value)
+const write = (process: number, value: unknown) => operation(process, 'write', value)
+const sequential = { model: 'register', consistency: ['sequential'] }
+const finalCounter = { model: 'counter', options: { reads: 'final' } }
+const goesBack = [write(0, 1), write(0, 2), read(1, 2), read(1, 1)]
+
+const isViolation = (checkers: Record<string, Checker>, history: History): boolean =>
+  Object.values(checkers).some((check) => check(history, unlimited).valid === false)
+
+test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
+  ['a late element', { model: 'set' }, [operation(0, 'add', 1), read(1, [])], read(1, [1])],
+  ['a late sum', finalCounter, [operation(0, 'add', 1), read(1, 0)], [...operation(0, 'add', 1), ...read(1, 2)]],
+  ['a late message', { model: 'total-queue' }, [operation(0, 'enqueue', 1), operation(1, 'dequeue', null)], operation(1, 'dequeue', null, 1)],
+  ['a read before its write', sequential, [write(0, 1), read(1, 2)], write(0, 2)],
+  ['a value that is written again', sequential, [write(2, 7), write(2, 7), ...goesBack], write(3, 1)],
+])('%s looks like a violation, but does not stop a run', async (_, choice, start, rest) => {
+  const checkers = await selectCheckers({ path: '-', choice })
+  const [prefix, whole] = [History.from(start.flat()), History.from([...start.flat(), ...rest])]
+  expect([isViolation(checkers, prefix), isViolation(checkers, whole)]).toEqual([true, false])
+  expect(findStops(whole, checkers)).toEqual([])
+})
+
+test.each<[string, CheckerChoice, EventInput[][]]>([
+  ['a stale read', { model: 'register' }, [write(0, 1), write(0, 2), read(1, 1)]],
+  ['a session that goes back', sequential, goesBack],
+  ['an element that nobody added', { model: 'set' }, [operation(0, 'add', 1), read(1, [1, 2])]],
+  [
+    'a write skew',
+    { model: 'list-append' },
+    [
+      operation(0, 'txn', [['r', 'x', null], ['append', 'y', 1]], [['r', 'x', []], ['append', 'y', 1]]),
+      operation(1, 'txn', [['r', 'y', null], ['append', 'x', 1]], [['r', 'y', []], ['append', 'x', 1]]),
+    ],
+  ],
+])('%s stops a run at the event that completes it', async (_, choice, operations) => {
+  const history = History.from(operations.flat())
+  const stops = findStops(history, await selectCheckers({ path: '-', choice }))
+  expect(Number.parseInt(stops[0] ?? '', 10)).toBe(history.length)
+})

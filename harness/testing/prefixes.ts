@@ -1,0 +1,23 @@
+/** For tests: what the check of a growing history says about the prefixes of a whole one. */
+import { type Checker, unlimited } from '../../checkers/core/checker.ts'
+import { History } from '../../checkers/core/history/history.ts'
+import { GROWING } from '../../checkers/shared/quiescence.ts'
+import { keepSettled } from '../judge/growing/settled.ts'
+
+/** The anomalies that would stop a run, as `length: checker type`, in `count` evenly spaced prefixes. */
+export const findStops = (
+  history: History,
+  checkers: Readonly<Record<string, Checker>>,
+  count = history.length,
+): readonly string[] => {
+  const events = [...history].filter(({ value }) => Object(value).phase !== 'end')
+  const lengths = Array.from({ length: count }, (_, nth) => Math.ceil(((nth + 1) * events.length) / count))
+  return [...new Set(lengths)].flatMap((length) => {
+    const { index = 0, time = 0 } = events[length - 1] ?? {}
+    const prefix = History.from([...events.slice(0, length), { ...GROWING, index: index + 1, time }])
+    return Object.entries(keepSettled(checkers)).flatMap(([name, check]) => {
+      const verdict = check(prefix, unlimited)
+      return verdict.valid === false ? verdict.anomalies.map(({ type }) => `${length}: ${name} ${type}`) : []
+    })
+  })
+}
