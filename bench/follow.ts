@@ -35,7 +35,13 @@ const measure = async (path: string, isChecked: boolean) => {
   delays.enable()
   const signal = AbortSignal.timeout(seconds * 1000)
   if (isChecked)
-    await follow({ input: { path }, limits, reportMode: 'verdict', signal, onCheck: () => checks++ })
+    await follow({
+      input: { path },
+      limits,
+      reportMode: 'verdict',
+      signal,
+      onCheck: () => checks++,
+    })
   else await delay(seconds * 1000)
   delays.disable()
   clearInterval(clients)
@@ -50,7 +56,9 @@ try {
     ['alone', ...(await measure(join(folder, 'alone.jsonl'), false))],
     ['checked', ...(await measure(join(folder, 'checked.jsonl'), true))],
   ]
-  console.log(table(['', 'checks', '% of a core', 'events/s', 'p50 delay ms', 'p99 delay ms'], rows))
+  console.log(
+    table(['', 'checks', '% of a core', 'events/s', 'p50 delay ms', 'p99 delay ms'], rows),
+  )
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }

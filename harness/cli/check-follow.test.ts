@@ -1,5 +1,13 @@
 /** `schism check --follow` and `schism test --stop-on-violation`, from the command line. */
-import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -11,7 +19,8 @@ const schism = commandIn({ cwd })
 
 const operation = (f: string, value: unknown, result = value): string =>
   `${JSON.stringify({ process: 0, type: 'invoke', f, value })}\n${JSON.stringify({ process: 0, type: 'ok', f, value: result })}\n`
-const END = '{"process":"nemesis","type":"info","f":"observe","value":{"kind":"phase","phase":"end"}}\n'
+const END =
+  '{"process":"nemesis","type":"info","f":"observe","value":{"kind":"phase","phase":"end"}}\n'
 
 /** Follows a file that gets its second piece after a while. */
 const followPieces = async (first: string, second: string, ...options: string[]) => {
@@ -31,7 +40,11 @@ test('a file that is empty at first is followed until its first violation', asyn
 })
 
 test('at the end mark, the ordinary check judges what had to wait', async () => {
-  const { exitCode, stdout } = await followPieces(operation('add', 1) + operation('read', null, []), END, '--json')
+  const { exitCode, stdout } = await followPieces(
+    operation('add', 1) + operation('read', null, []),
+    END,
+    '--json',
+  )
   expect(JSON.parse(stdout).results).toMatchObject([{ events: 5, anomalies: [{ type: 'lost' }] }])
   expect(exitCode).toBe(1)
 })

@@ -1,11 +1,11 @@
 /** `schism check --follow`: checks a history while it grows. */
 import { existsSync, statSync } from 'node:fs'
 import { errorsOf, hasReason, type Reason } from '../../results/outcome.ts'
-import type { VerdictRecord } from '../../results/run.ts'
 import { monotonicMs } from '../clock.ts'
 import { UsageError } from '../errors.ts'
 import { follow } from '../judge/growing/follow.ts'
-import { findRun, type JudgeInput, type ReportMode } from '../judge/input.ts'
+import type { JudgeInput, ReportMode } from '../judge/input.ts'
+import { withReport } from '../judge/judge.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { JudgePool } from '../judge/pool.ts'
 import { withReasons } from '../judge/record.ts'
@@ -59,19 +59,22 @@ export const followHistory = async (
     if (last.hasEnded) return await checkWhole()
     if (last.verdict.valid === false || errorsOf(last.verdict).length > 0) return last
     const best = hasReason(last.verdict, 'out-of-time') ? (known ?? last) : last
-    const verdict = sayWhatIsKnown(best, options.signal.aborted ? 'interrupted' : 'not-run')
-    // The report of a run also shows its plan and its faults so far.
-    const isRun = (await findRun(input.path)) !== undefined
-    return isRun ? await pool.judge({ ...input, verdict, isReadOnly: true }) : { verdict }
+    return await sayWhatIsKnown(best, options.signal.aborted ? 'interrupted' : 'not-run')
   } finally {
     pool.close()
   }
 }
 
-const sayWhatIsKnown = ({ verdict }: Judged, code: Reason['code']): VerdictRecord => {
-  const why = code === 'interrupted' ? 'interrupted' : 'the time limit (--budget) is over'
-  const message = `${why}: ${verdict.reasons[0]!.message}; if the history is whole, check it without --follow`
-  return withReasons({ ...verdict, reasons: [] }, [{ code, message }])
+const sayWhatIsKnown = async (known: Judged, code: Reason['code']): Promise<Judged> => {
+  const budget = code === 'not-run' ? 'the time limit (--budget) is over; ' : ''
+  const message = budget + known.verdict.reasons[0]!.message
+  const verdict = withReasons({ ...known.verdict, reasons: [] }, [{ code, message }])
+  const { report } = await withReport({ verdict })
+  const text = [
+    `${verdict.outcome.toUpperCase()}  ${verdict.input}: ${message}`,
+    'Some violations show only at the end. If the history is whole, check it without --follow.',
+  ].join('\n\n')
+  return { verdict, report: { ...report, text } }
 }
 
 /** @throws UsageError */

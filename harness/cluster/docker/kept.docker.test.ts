@@ -6,7 +6,9 @@ import { clean } from './remove.ts'
 import { leftOf, toyRequest } from './testing/toy-cluster.ts'
 
 // Retried, because another test may run `schism clean` at the wrong moment.
-test('a kept cluster outlives its controller and later runs, until it is asked to go', { retry: 1 }, async () => {
+test('a kept cluster outlives its controller and later runs, until it is asked to go', {
+  retry: 1,
+}, async () => {
   const { runId } = toyRequest()
   const script = `
     const { dockerCluster } = await import(${JSON.stringify(`${import.meta.dirname}/docker.ts`)})
@@ -18,7 +20,9 @@ test('a kept cluster outlives its controller and later runs, until it is asked t
   const { stdout } = await execa('node', ['--import', 'tsx', '--input-type=module', '-e', script])
   const container = `schism-${runId}-n1`
   try {
-    expect(JSON.parse(stdout)).toMatchObject([{ node: 'n1', shell: `docker exec -it ${container} sh` }])
+    expect(JSON.parse(stdout)).toMatchObject([
+      { node: 'n1', shell: `docker exec -it ${container} sh` },
+    ])
     await clean(openEngine(), { all: false })
     expect((await openEngine().getContainer(container).inspect()).State.Running).toBe(true)
   } finally {

@@ -31,10 +31,22 @@ const systems = {
   mapreduce: ['jobs'],
   outbox: ['deliveries'],
   saga: ['sagas'],
-  'transactional-store': ['bank', 'causal-reverse', 'dirty-read', 'list-append', 'long-fork', 'monotonic', 'predicate', 'rw-register', 'write-skew'],
+  'transactional-store': [
+    'bank',
+    'causal-reverse',
+    'dirty-read',
+    'list-append',
+    'long-fork',
+    'monotonic',
+    'predicate',
+    'rw-register',
+    'write-skew',
+  ],
   'zookeeper-like': ['register', 'watch', 'watch-order'],
 }
-const pairs = Object.entries(systems).flatMap(([system, workloads]) => workloads.map((workload) => [workload, system] as const))
+const pairs = Object.entries(systems).flatMap(([system, workloads]) =>
+  workloads.map((workload) => [workload, system] as const),
+)
 
 test('every workload has a test of its prefixes', () => {
   // A plan has the commands, and each answer is judged alone. The test of the promise table has the queue.
@@ -42,15 +54,18 @@ test('every workload has a test of its prefixes', () => {
   expect(tested.toSorted()).toEqual([...catalog.workloads.keys()].toSorted())
 })
 
-test.each(pairs)('no prefix of a correct run of %s, on %s with faults, stops it', async (workload, system) => {
-  for (let seed = 1; seed <= runsOf(1); seed++) {
-    const run = { ...drawRun(targetsOf(system, 2)({}, { workload }), seed), rate: 40 }
-    const { simulated, outcome } = await playRun(run)
-    expect(outcome).not.toBe('violation')
-    const { checkers } = planWorkload(run, catalog.workloads.get(workload)!)
-    expect(findStops(simulated.history, checkers, 12), `seed ${seed}`).toEqual([])
-  }
-})
+test.each(pairs)(
+  'no prefix of a correct run of %s, on %s with faults, stops it',
+  async (workload, system) => {
+    for (let seed = 1; seed <= runsOf(1); seed++) {
+      const run = { ...drawRun(targetsOf(system, 2)({}, { workload }), seed), rate: 40 }
+      const { simulated, outcome } = await playRun(run)
+      expect(outcome).not.toBe('violation')
+      const { checkers } = planWorkload(run, catalog.workloads.get(workload)!)
+      expect(findStops(simulated.history, checkers, 12), `seed ${seed}`).toEqual([])
+    }
+  },
+)
 
 test('no prefix of a log stops it unless the whole log is a violation', () => {
   fc.assert(
@@ -76,10 +91,25 @@ const isViolation = (checkers: Record<string, Checker>, history: History): boole
 
 test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
   ['a late element', { model: 'set' }, [operation(0, 'add', 1), read(1, [])], read(1, [1])],
-  ['a late sum', finalCounter, [operation(0, 'add', 1), read(1, 0)], [...operation(0, 'add', 1), ...read(1, 2)]],
-  ['a late message', { model: 'total-queue' }, [operation(0, 'enqueue', 1), operation(1, 'dequeue', null)], operation(1, 'dequeue', null, 1)],
+  [
+    'a late sum',
+    finalCounter,
+    [operation(0, 'add', 1), read(1, 0)],
+    [...operation(0, 'add', 1), ...read(1, 2)],
+  ],
+  [
+    'a late message',
+    { model: 'total-queue' },
+    [operation(0, 'enqueue', 1), operation(1, 'dequeue', null)],
+    operation(1, 'dequeue', null, 1),
+  ],
   ['a read before its write', sequential, [write(0, 1), read(1, 2)], write(0, 2)],
-  ['a value that is written again', sequential, [write(2, 7), write(2, 7), ...goesBack], write(3, 1)],
+  [
+    'a value that is written again',
+    sequential,
+    [write(2, 7), write(2, 7), ...goesBack],
+    write(3, 1),
+  ],
 ])('%s looks like a violation, but does not stop a run', async (_, choice, start, rest) => {
   const checkers = await selectCheckers({ path: '-', choice })
   const [prefix, whole] = [History.from(start.flat()), History.from([...start.flat(), ...rest])]
@@ -95,8 +125,30 @@ test.each<[string, CheckerChoice, EventInput[][]]>([
     'a write skew',
     { model: 'list-append' },
     [
-      operation(0, 'txn', [['r', 'x', null], ['append', 'y', 1]], [['r', 'x', []], ['append', 'y', 1]]),
-      operation(1, 'txn', [['r', 'y', null], ['append', 'x', 1]], [['r', 'y', []], ['append', 'x', 1]]),
+      operation(
+        0,
+        'txn',
+        [
+          ['r', 'x', null],
+          ['append', 'y', 1],
+        ],
+        [
+          ['r', 'x', []],
+          ['append', 'y', 1],
+        ],
+      ),
+      operation(
+        1,
+        'txn',
+        [
+          ['r', 'y', null],
+          ['append', 'x', 1],
+        ],
+        [
+          ['r', 'y', []],
+          ['append', 'x', 1],
+        ],
+      ),
     ],
   ],
 ])('%s stops a run at the event that completes it', async (_, choice, operations) => {
