@@ -64,9 +64,10 @@ test('half a line is not read, and Ctrl-C prints what is known', async () => {
 })
 
 test('a stopped run has the violation in its history, and exits with 1', async () => {
+  cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), join(cwd, 'store.mjs'))
   const { exitCode, stdout } = await schism(
-    ...'test multi-leader --cluster sim --workload sessions --promise linearizable'.split(' '),
-    ...'--seed 1 --rate 5 --time-limit 20000 --stop-on-violation --json'.split(' '),
+    ...['test', '--program', 'node store.mjs lose-writes', '--workload', 'lin-kv', '--nodes', '1'],
+    ...'--seed 1 --rate 50 --time-limit 150 --stop-on-violation --json'.split(' '),
   )
   const { folder, results } = JSON.parse(stdout)
   expect(results[0].checkers.linearizable.valid).toBe(false)
@@ -79,7 +80,7 @@ test('a stopped run has the violation in its history, and exits with 1', async (
   cpSync(folder, live, { recursive: true })
   rmSync(join(live, 'verdict.json'))
   writeFileSync(join(live, 'history.jsonl'), history.slice(0, history.indexOf('"kind":"stopped"')))
-  expect((await schism('check', '--follow', live, '--quiet')).exitCode).toBe(1)
+  expect((await schism('check', '--follow', live, '--json')).exitCode).toBe(1)
   expect(existsSync(join(live, 'verdict.json')), 'a follower writes no verdict').toBe(false)
 })
 
