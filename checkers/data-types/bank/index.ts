@@ -18,6 +18,7 @@ import type { History } from '../../core/history/history.ts'
 import { type Chosen, defineOptions } from '../../shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { abbreviateList, pluralize } from '../../shared/format.ts'
+import { isCutOff } from '../../shared/quiescence.ts'
 import { type Accounts, type Read, readAccounts, sum } from './accounts.ts'
 
 const options = {
@@ -52,7 +53,9 @@ export const bankWith = (
   definePerKeyChecker('bank', (history, meter) => {
     const accounts = readAccounts(history, meter)
     const { opened } = accounts
-    const reads = allowed.staleReads ? withoutEarlyStates(accounts, allowed) : accounts.reads
+    const reads = allowed.staleReads
+      ? withoutEarlyStates(accounts, allowed, isCutOff(history))
+      : accounts.reads
     const summed = allowed.wrongTotals ? [] : reads
     const isOpened = opened.size > 0
     const all = isOpened
@@ -93,15 +96,19 @@ interface WrongRead {
   readonly badness: number
 }
 
-/** Leaves out the reads that lack the accounts although a later read shows them. Read skew may show only some. */
+/**
+ * Leaves out the reads that lack the accounts although a later read shows them. Read skew may show only some.
+ * @param mayGoOn whether that read may still be missing from the history
+ */
 const withoutEarlyStates = (
   { reads, opened }: Accounts,
   { wrongTotals }: Allowed,
+  mayGoOn: boolean,
 ): readonly Read[] => {
   const needed = wrongTotals ? opened.size : 1
   const showsAccounts = ({ balances }: Read): boolean =>
     [...balances.values()].filter((balance) => balance !== null).length >= needed
-  const last = reads.findLastIndex(showsAccounts)
+  const last = mayGoOn ? reads.length : reads.findLastIndex(showsAccounts)
   return reads.filter((read, at) => at > last || showsAccounts(read))
 }
 
