@@ -23,6 +23,18 @@ export const unlessOutOfLimits = <T>(work: () => T, otherwise: () => T): T => {
   }
 }
 
+/**
+ * Looks for violations. The limits end the check only if none is known by then: a search for more must not lose the first.
+ * @throws OutOfLimits
+ */
+export const keepingViolations = (search: () => void, isViolated: () => boolean): void => {
+  try {
+    search()
+  } catch (error) {
+    if (!(error instanceof OutOfLimits && isViolated())) throw error
+  }
+}
+
 /** Steps between two looks at the limits: well under 10 ms of the work that a step is. */
 const STEPS = 1 << 14
 

@@ -32,11 +32,12 @@ export const noteAssumptions = async (
       verdicts.map((one) => (one.valid === 'unknown' && one.code === 'vacuous' ? true : one.valid)),
     )
   }
-  const other = asked?.model === undefined ? weakerModels[choice.model] : undefined
-  if (other !== undefined && (await judgedBy(other)) !== false) {
+  const other = findWeakerModel(asked, choice)
+  const lenient = other === undefined ? false : await judgedBy(other)
+  if (other !== undefined && lenient !== false) {
     const message =
       `the operations fit two models: --model ${choice.model} finds a violation ` +
-      `(${verdict.anomalies[0]?.summary}), ${describeChoice(other)} finds none`
+      `(${verdict.anomalies[0]?.summary}), ${describeChoice(other)} ${lenient === true ? 'finds none' : 'cannot decide'}`
     return {
       ...recordUnjudged(verdict.input, { code: 'ambiguous-model', message }),
       notes: verdict.notes,
@@ -48,6 +49,13 @@ export const noteAssumptions = async (
   ].filter((doubt) => doubt !== undefined)
   return { ...verdict, notes: [...verdict.notes, ...doubts] }
 }
+
+/** The other model that the operations fit, unless the user chose the model. */
+export const findWeakerModel = (
+  asked: CheckerChoice | undefined,
+  choice: CheckerChoice | undefined,
+): CheckerChoice | undefined =>
+  asked?.model === undefined && choice?.model !== undefined ? weakerModels[choice.model] : undefined
 
 /** Formats a choice as command-line options. */
 const describeChoice = ({ model, options = {} }: CheckerChoice): string =>

@@ -41,7 +41,8 @@ export class JudgePool {
     let verdict: VerdictRecord | undefined
     let timer: NodeJS.Timeout | undefined
     const hear = (step: JudgeStep): void => {
-      if (step.kind === 'verdict') verdict = step.verdict
+      if ('verdict' in step) verdict = step.verdict
+      if (step.kind === 'violation') return
       clearTimeout(timer)
       const ms = step.kind === 'loaded' ? limits.timeoutMs * GRACE : AROUND_MS
       timer = setTimeout(() => expired.abort(), ms)

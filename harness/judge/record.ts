@@ -9,21 +9,28 @@ import { mapTexts } from '../foreign-text.ts'
 import { maskSecrets } from '../secrets.ts'
 import type { RunningLimits } from './limits.ts'
 
-/** @param input the folder or file of the history, for the record */
+/**
+ * @param input the folder or file of the history, for the record
+ * @param onViolation gets the verdict so far as soon as a checker has found a violation, in case a later one is terminated
+ */
 export const judgeHistory = (
   input: string,
   history: History,
   checkers: Readonly<Record<string, Checker>>,
   limits: RunningLimits,
+  onViolation?: (soFar: VerdictRecord) => void,
 ): VerdictRecord => {
   const stoppedBy: Record<string, Reason | undefined> = {}
-  const verdicts = Object.entries(checkers).map(([name, check]) => {
+  const verdicts: Record<string, Verdict> = {}
+  for (const [name, check] of Object.entries(checkers)) {
     limits.takeExceeded()
     const verdict = mapTexts(check(history, limits), maskSecrets)
     stoppedBy[name] = limits.takeExceeded()
-    return [name, verdict] as const
-  })
-  const record = makeVerdictRecord(input, Object.fromEntries(verdicts), stoppedBy)
+    verdicts[name] = verdict
+    if (verdict.valid === false)
+      onViolation?.({ ...makeVerdictRecord(input, verdicts, stoppedBy), events: history.length })
+  }
+  const record = makeVerdictRecord(input, verdicts, stoppedBy)
   const judged = { ...record, events: history.length }
   // If no operation succeeded, the checkers had nothing to reject.
   const why = record.valid === true ? explainNoSuccess(history) : undefined

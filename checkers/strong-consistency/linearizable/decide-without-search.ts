@@ -7,7 +7,7 @@
 import type { Anomaly, Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import type { Model, RegisterSettings } from '../../core/model.ts'
-import { checkLimits } from '../../shared/limits.ts'
+import { checkLimits, keepingViolations } from '../../shared/limits.ts'
 import { classifyOperations, NEVER, splitIntoParts } from '../../shared/part.ts'
 import {
   keyAt,
@@ -15,9 +15,9 @@ import {
   registers as registersOf,
 } from '../../shared/registers/registers.ts'
 import { Blocks } from './blocks.ts'
-import { decidePart } from './collections/decide-part.ts'
+import { decidePart, type PartDecision } from './collections/decide-part.ts'
 import { decideFailedCas } from './failed-cas.ts'
-import { findStaleReads } from './find-stale-reads.ts'
+import { findStaleReads, type StaleRead } from './find-stale-reads.ts'
 import { createClassifiedProblem, type Problem } from './problem.ts'
 import { proveContradiction, proveStaleRead } from './prove-violation.ts'
 import { classifyKey, groupByKey } from './register-parts.ts'
@@ -69,7 +69,13 @@ interface Decided<O> {
 
 const decideParts = <S, O>(history: History, model: Model<S, O>, limits: Limits): Decided<O> => {
   const all = splitIntoParts(history, model)
-  const decisions = all.map((part) => decidePart(history, part, model, limits))
+  const decisions: PartDecision<O>[] = []
+  keepingViolations(
+    () => {
+      for (const part of all) decisions.push(decidePart(history, part, model, limits))
+    },
+    () => decisions.some((one) => 'prove' in one),
+  )
   const left = decisions.flatMap((one) => ('left' in one ? one.left : []))
   return {
     ends: all.map(({ end }) => end),
@@ -88,9 +94,15 @@ const decideRegisters = <S, O>(
   checkLimits(limits, history.length * COLUMNS_BYTES)
   const all = registersOf(history, settings)
   const chains = new VersionChains(all, limits)
-  const left = findUndecidedKeys(chains)
-  const pollChains = (): void => chains.poll(all.size * 16)
-  const staleReads = left.size === 0 ? new Map() : findStaleReads(all, left, pollChains)
+  let left: ReadonlySet<number> = new Set()
+  let staleReads: ReadonlyMap<number, StaleRead> = new Map()
+  keepingViolations(
+    () => {
+      left = findUndecidedKeys(chains)
+      if (left.size > 0) staleReads = findStaleReads(all, left, () => chains.poll(all.size * 16))
+    },
+    () => chains.contradictions.size > 0,
+  )
   const undecided = left.size === 0 ? [] : groupByKey(all, left)
   const violations = [...chains.contradictions.values()].map((contradiction) => ({
     at: contradiction.ops.reduce((latest, op) => Math.max(latest, all.start[op]!), -1),

@@ -16,6 +16,12 @@ interface Explanation {
   readonly summary: string
 }
 
+/**
+ * Finding the read takes cubic time. A proof is longer than this if the limits ended its minimization, and then the
+ * check would be terminated before it has handed over the violation.
+ */
+const MOST_EXPLAINED = 200
+
 /** @param elsewhere values that operations outside the violation may have written */
 export const explainViolation = <S, O>(
   history: History,
@@ -24,7 +30,8 @@ export const explainViolation = <S, O>(
   elsewhere: ReadonlySet<Primitive> = new Set(),
 ): Explanation => {
   const explainer = new ViolationExplainer(history, proof, model, elsewhere)
-  const { type, summary } = explainer.explainRead() ?? {
+  const read = proof.ops.length <= MOST_EXPLAINED ? explainer.explainRead() : undefined
+  const { type, summary } = read ?? {
     type: 'nonlinearizable',
     summary: explainer.describeAll(),
   }

@@ -71,9 +71,9 @@ export class BlockOrdering {
     for (;;) {
       const outcome = saturation.round()
       if (typeof outcome !== 'boolean') {
-        checkLimits(this.limits, saturation.bytes)
         const { used, steps } = this.explain(outcome)
         if (!this.turn(used)) return { core: this.core, steps: used.size === 0 ? steps : undefined }
+        checkLimits(this.limits, saturation.bytes)
         continue
       }
       const doubtful = this.repair()

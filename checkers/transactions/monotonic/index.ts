@@ -69,7 +69,7 @@ const isStamped = (value: unknown): value is readonly [string, unknown] =>
 const grow = (transactions: Transactions, meter: Meter): Verdict => {
   const byKey = readings(transactions, meter)
   const backwards = [...byKey.values()].flatMap((all) => backwardsIn(transactions, all))
-  meter.poll()
+  if (backwards.length === 0) meter.poll()
   const { cycles, total } = cyclesOf(growth(transactions, byKey), most)
   const stats = {
     transactions: transactions.size,

@@ -2,7 +2,7 @@
 import type { Anomaly, Limits, Stats, Verdict } from '../../core/checker.ts'
 import { NONE } from '../../core/history/history.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
-import { checkLimits } from '../../shared/limits.ts'
+import { checkLimits, keepingViolations } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
 import { roundToThousandths, summarizeQuantiles } from '../../shared/quantiles.ts'
 import type { Registers } from '../../shared/registers/registers.ts'
@@ -77,7 +77,7 @@ export class StalenessAnalysis {
     const found: Found[] = []
     const behind: number[] = []
     const late: number[] = []
-    for (const clusters of createClusters(registers, producer)) {
+    const measure = (clusters: Clusters): void => {
       checkLimits(limits, registers.size * 64)
       const { behind: versions, late: ns, most } = measureStaleness(clusters, this.clock)
       for (const count of versions) if (count > 0) behind.push(count)
@@ -89,6 +89,14 @@ export class StalenessAnalysis {
         delta: this.deltaOf(clusters),
       })
     }
+    const { versions = Infinity, milliseconds = Infinity } = this.bounds
+    keepingViolations(
+      () => {
+        for (const clusters of createClusters(registers, producer)) measure(clusters)
+      },
+      () =>
+        found.some(({ atLeast, delta = 0 }) => atLeast > versions || delta > milliseconds * 1e6),
+    )
     return this.compare(found, producer, this.stats(found, behind, late))
   }
 

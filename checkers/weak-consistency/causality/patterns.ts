@@ -70,7 +70,8 @@ export const checkConvergence = (sessions: Sessions, meter: Meter, shown = most)
   if (total > 0 || conflicts.length === 0) return { findings, total }
   meter.hold(conflicts.bytes)
   const found = findCycles(sessions, conflicts, shown)
-  meter.hold(-conflicts.bytes)
+  // Not `hold`, which polls the limits and could lose the cycles.
+  meter.bytes -= conflicts.bytes
   return {
     findings: found.cycles.map((steps) => ({
       type: 'cyclic-cf',

@@ -13,7 +13,7 @@
 import { NONE } from '../../core/history/history.ts'
 import { cyclesOf } from '../../shared/cycles.ts'
 import { digraph, type Edges } from '../../shared/graph.ts'
-import type { Meter } from '../../shared/limits.ts'
+import { keepingViolations, type Meter } from '../../shared/limits.ts'
 import { IMPLIED, PROCESS, WR } from '../../shared/relations.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import { both, type Finding, type Found, most } from './finding.ts'
@@ -31,17 +31,26 @@ export const checkGuarantee =
   (sessions: Sessions, meter: Meter): Found => {
     const quick = checkConvergence(sessions, meter, 0)
     if (quick.total === 0) return quick
-    let found = both(findThinAir(sessions), findNonMonotonicReads(sessions, meter))
+    let found = findThinAir(sessions)
     const held = meter.bytes
-    meter.hold(sessions.size * 80)
-    const observers = new Observers(sessions, type)
-    const cyclic = observers.cycles(new Implied())
-    if (cyclic.total > 0) return both(found, cyclic)
-    const { offset, items } = bucketSort(sessions.session, sessions.sessions)
-    for (let session = 0; session < sessions.sessions && found.findings.length < most; session++) {
-      meter.poll()
-      found = both(found, observers.check(items.subarray(offset[session], offset[session + 1])))
+    const search = (): void => {
+      found = both(found, findNonMonotonicReads(sessions, meter))
+      meter.hold(sessions.size * 80)
+      const observers = new Observers(sessions, type)
+      const cyclic = observers.cycles(new Implied())
+      found = both(found, cyclic)
+      if (cyclic.total > 0) return
+      const { offset, items } = bucketSort(sessions.session, sessions.sessions)
+      for (
+        let session = 0;
+        session < sessions.sessions && found.findings.length < most;
+        session++
+      ) {
+        meter.poll()
+        found = both(found, observers.check(items.subarray(offset[session], offset[session + 1])))
+      }
     }
+    keepingViolations(search, () => found.total > 0)
     meter.bytes = held
     return found
   }

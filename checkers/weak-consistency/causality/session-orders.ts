@@ -9,7 +9,7 @@
  * docs/algorithms.md has the proof. Each round costs O(n · sessions); few rounds are the rule.
  */
 import { NONE } from '../../core/history/history.ts'
-import type { Meter } from '../../shared/limits.ts'
+import { keepingViolations, type Meter } from '../../shared/limits.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import { CausalPast } from './causal-past.ts'
 import { type Finding, type Found, most } from './finding.ts'
@@ -73,20 +73,23 @@ const checkEachSession = (
   const writes = new LastWrites(sessions)
   if (explain(sessions, undefined, ROUNDS_FOR_ALL, writes, meter) === 'explained')
     return { findings, total: 0 }
-  for (let session = 0; session < sessions.sessions && findings.length < most; session++) {
-    const own = seenBy(session)
-    const found = explain(own, session, Number.POSITIVE_INFINITY, writes, meter)
-    if (typeof found === 'string') continue
-    const { pairs, begun, read, by } = found
-    const steps =
-      read === undefined ? findCycles(own, pairs, 1).cycles[0]! : stepsFrom(own, pairs, by!, read)
-    findings.push({
-      type: read === undefined ? cyclic : initial,
-      ops: endsOf(withReasons(own, steps, pairs, begun)),
-      steps,
-      ...(read === undefined ? {} : { read, by: by! }),
-    })
+  const search = (): void => {
+    for (let session = 0; session < sessions.sessions && findings.length < most; session++) {
+      const own = seenBy(session)
+      const found = explain(own, session, Number.POSITIVE_INFINITY, writes, meter)
+      if (typeof found === 'string') continue
+      const { pairs, begun, read, by } = found
+      const steps =
+        read === undefined ? findCycles(own, pairs, 1).cycles[0]! : stepsFrom(own, pairs, by!, read)
+      findings.push({
+        type: read === undefined ? cyclic : initial,
+        ops: endsOf(withReasons(own, steps, pairs, begun)),
+        steps,
+        ...(read === undefined ? {} : { read, by: by! }),
+      })
+    }
   }
+  keepingViolations(search, () => findings.length > 0)
   return { findings, total: findings.length }
 }
 
