@@ -6,8 +6,18 @@ test.each(pages)('docs/%s is up to date (npx tsx scripts/docs.ts renews it)', as
   expect(await renewPage(name, await loadCatalog())).toBe(readPage(name))
 })
 
+const COMPLETENESS = /^## Which checkers are complete$[\s\S]*?(?=^## )/m
+
+test('docs/checkers.md says of every checker whether it is complete', async () => {
+  const [section = ''] = COMPLETENESS.exec(readPage('checkers.md')) ?? []
+  const cells = [...section.matchAll(/^\| (`[^|]+) \| \w/gm)].map(([, names]) => names!)
+  const rows = cells.flatMap((names) => names.replaceAll('`', '').split(', '))
+  expect(rows.toSorted()).toEqual([...(await loadCatalog()).checkers.keys()].toSorted())
+})
+
 test('docs/checkers.md has a row for every checker and model', async () => {
-  const rows = [...readPage('checkers.md').matchAll(/^\| `([\w-]+)` \|/gm)].map(([, name]) => name!)
+  const page = readPage('checkers.md').replace(COMPLETENESS, '')
+  const rows = [...page.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, name]) => name!)
   const { checkers, models } = await loadCatalog()
   expect(rows.toSorted()).toEqual([...checkers.keys(), ...models.keys()].toSorted())
 })

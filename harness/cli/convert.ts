@@ -52,6 +52,10 @@ async function convert(
     )
   const { history, notes } = await loadHistory({ path, ...readOptionsOf(args) })
   if (!args.quiet) for (const note of notes) console.error(`schism: ${note}`)
+  if (!history.hasRealTime)
+    console.error(
+      'schism: the order of the sessions is a guess: check the result with --no-real-time',
+    )
   const to = args.to as WriterName
   const text = writers[to](history)
   try {

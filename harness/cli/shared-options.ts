@@ -167,10 +167,14 @@ export const readOptions = {
     type: 'flag',
     summary: 'sort events by time instead of by line, for merged logs of several clients',
   },
+  'real-time': {
+    type: 'flag',
+    summary: '--no-real-time: only the order within each process is known, as without timestamps',
+  },
 } as const satisfies CommandOptions
 
 export const readOptionsOf = (args: Values<typeof readOptions>): ReadOptions => ({
-  ...defined({ format: args.format, independent: args.independent }),
+  ...defined({ format: args.format, independent: args.independent, realTime: args['real-time'] }),
   ...(args['sort-by-time'] && { sortByTime: true }),
 })
 

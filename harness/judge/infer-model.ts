@@ -32,8 +32,16 @@ const isLogCalls = (value: unknown): boolean =>
   Array.isArray(value) &&
   value.every((call) => Array.isArray(call) && ['send', 'poll', 'rebalance'].includes(call[0]))
 
+const ETCD_FS = ['range', 'txn', 'leaseGrant', 'leaseRevoke', 'compact', 'defragment', 'watch']
+
 /** The first match counts. */
 const signatures: readonly Signature[] = [
+  {
+    name: 'etcd-report',
+    fs: ETCD_FS,
+    fits: (history) =>
+      allInputs(history, ETCD_FS, (value) => 'Type' in Object(value) || 'Request' in Object(value)),
+  },
   {
     name: 'list-append',
     fs: ['txn'],

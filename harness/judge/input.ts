@@ -2,9 +2,12 @@
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { History } from '../../checkers/core/history/history.ts'
+import { sessionFormats } from '../../results/formats/format.ts'
 import {
+  isHistoryFolder,
   type ReadOptions,
   readHistory,
+  readHistoryFolder,
   readRunHistory,
   readStandardInput,
 } from '../../results/formats/read.ts'
@@ -51,6 +54,8 @@ export interface CheckerChoice {
   readonly initial?: { readonly value: unknown }
   /** Initial states of single keys, by key name. */
   readonly initials?: Readonly<Record<string, unknown>>
+  /** False if the history has no real time; then `all` means the levels that do not need it. */
+  readonly hasRealTime?: false
 }
 
 /** The run that a path belongs to, with its folder; undefined for a history from another tool. */
@@ -64,7 +69,7 @@ export const findRun = async (
     const { readRun } = await import('../../results/read-run.ts')
     return { folder: resolve(folder), run: readRun(folder) }
   }
-  if (isFolder(path))
+  if (isFolder(path) && !isHistoryFolder(path))
     throw new UsageError(`${path}: not a run's folder, because it has no ${files.run}`)
   return undefined
 }
@@ -83,13 +88,27 @@ export const loadHistory = async (
   input: JudgeInput,
 ): Promise<{ readonly history: History; readonly notes: readonly string[] }> => {
   const reading = { ...input, ...input.choice }
-  if (input.path === STANDARD_INPUT) return readStandardInput(reading)
-  const run = await findRun(input.path)
-  if (run === undefined) return readHistory(input.path, reading)
+  if ((await findRun(input.path)) === undefined) return readForeignHistory(input.path, reading)
+  if (input.realTime === false)
+    throw new UsageError(`${input.path}: --no-real-time: a run of schism has real time`)
   const file = isFolder(input.path) ? join(input.path, files.history) : input.path
   if (isMissingOrEmpty(file))
     return { history: History.from([]), notes: ['the run ended before its first event'] }
   return readRunHistory(file, reading)
+}
+
+const readForeignHistory = (
+  path: string,
+  options: ReadOptions & Pick<CheckerChoice, 'initial' | 'initials'>,
+) => {
+  const read =
+    path === STANDARD_INPUT
+      ? readStandardInput(options)
+      : (isFolder(path) ? readHistoryFolder : readHistory)(path, options)
+  // The readers have replaced the initial value by null, so another one would make correct reads look wrong.
+  if (sessionFormats.includes(read.format) && (options.initial ?? options.initials) !== undefined)
+    throw new UsageError(`${path}: --initial: the format ${read.format} defines the initial state`)
+  return read
 }
 
 /** Means standard input on the command line. */

@@ -17,6 +17,7 @@ import { parseOptions } from '../options.ts'
 import type { OptionTexts } from '../plugin/options.ts'
 import { inferModel } from './infer-model.ts'
 import { type CheckerChoice, findRun, type JudgeInput } from './input.ts'
+import { chooseWithoutRealTime, hideRealTime, STRONGEST_ISOLATION } from './no-real-time.ts'
 
 /** Invalid options, whatever the input. */
 export class OptionError extends UsageError {}
@@ -28,6 +29,11 @@ export class OptionError extends UsageError {}
  */
 export const withModel = async (input: JudgeInput, history: History): Promise<JudgeInput> => {
   const { choice: asked } = input
+  if (!history.hasRealTime) {
+    const inferred = asked?.model ?? inferModel(input.path, history)?.model
+    const isModel = async (name: string) => (await loadPlugIn('models', name)) !== undefined
+    return { ...input, choice: await chooseWithoutRealTime(input, inferred, isModel) }
+  }
   if (
     asked?.model !== undefined ||
     (asked === undefined && (await findRun(input.path)) !== undefined)
@@ -121,7 +127,7 @@ const selectIsolationCheckers = async (
   choice: CheckerChoice,
 ): Promise<Readonly<Record<string, Checker>> | undefined> => {
   const isolation = (await loadPlugIn('checkers', name))?.isolation
-  const { consistency, versionOrder = [], tolerate } = choice
+  const { consistency, versionOrder = [], tolerate, hasRealTime = true } = choice
   if (isolation === undefined) {
     if (tolerate !== undefined)
       throw new OptionError(`--tolerate: only for list-append and rw-register, not for ${name}`)
@@ -142,7 +148,7 @@ const selectIsolationCheckers = async (
     )
   if (choice.failedCas !== undefined) return undefined
   const levels = (consistency ?? [ALL]).map((level) => {
-    const at = level === ALL ? STRONGEST : level
+    const at = level !== ALL ? level : hasRealTime ? STRONGEST : STRONGEST_ISOLATION
     const checker = applyOption('initial', () =>
       isolation.at(at, versionOrder, { ...initialStates(choice), ...(tolerate && { tolerate }) }),
     )
@@ -150,7 +156,8 @@ const selectIsolationCheckers = async (
       throw new OptionError(
         `unknown consistency ${JSON.stringify(level)}${suggestion(level, [...isolation.levels, ALL])}`,
       )
-    return [consistency === undefined ? name : level === ALL ? SPECTRUM : level, checker] as const
+    const title = consistency === undefined ? name : level === ALL ? SPECTRUM : level
+    return [title, hasRealTime ? checker : hideRealTime(checker)] as const
   })
   return Object.fromEntries(levels)
 }

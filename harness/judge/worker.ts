@@ -12,7 +12,7 @@ import { recordUnjudged } from '../../results/unjudged.ts'
 import { classifyError } from '../classify-error.ts'
 import { messageOf } from '../errors.ts'
 import type { Activity } from './activity.ts'
-import { noteAssumptions } from './assumptions.ts'
+import { findWeakerModel, noteAssumptions } from './assumptions.ts'
 import { compareWithStored, type Rechecked } from './check-again.ts'
 import { explainViolation } from './explanation.ts'
 import { describeInference } from './infer-model.ts'
@@ -24,6 +24,7 @@ import {
   type ReportMode,
 } from './input.ts'
 import { type CheckLimits, startLimits } from './limits.ts'
+import { describeDefaults } from './no-real-time.ts'
 import { findLogNotes } from './node-logs.ts'
 import { judgeHistory, withNotes, withReasons } from './record.ts'
 import type { ReportText } from './report.ts'
@@ -44,6 +45,8 @@ export type JudgeStep =
   | { readonly kind: 'begun' }
   /** The history is loaded; the checkers' time limit starts now. */
   | { readonly kind: 'loaded' }
+  /** The verdict if the check is terminated from now on. The time limit goes on. */
+  | { readonly kind: 'violation'; readonly verdict: VerdictRecord }
   | { readonly kind: 'verdict'; readonly verdict: VerdictRecord }
 
 export interface Judged {
@@ -104,10 +107,14 @@ const runCheckers = async (
   const limits = startLimits(task.limits)
   const notes = [
     ...readNotes,
-    ...noteOnGuess(task.input, input),
+    ...(history.hasRealTime ? noteOnGuess(task.input, input) : [describeDefaults(input.choice!)]),
     ...(await findLogNotes(input, limits)),
   ]
-  const fresh = withNotes(judgeHistory(input.path, history, checkers, limits), notes)
+  const keep = (soFar: VerdictRecord): void => {
+    if (findWeakerModel(task.input.choice, input.choice) === undefined)
+      say({ kind: 'violation', verdict: withReasons(withNotes(soFar, notes), input.reasons ?? []) })
+  }
+  const fresh = withNotes(judgeHistory(input.path, history, checkers, limits, keep), notes)
   const { verdict: plain, replaces } = stored
     ? compareWithStored(fresh, stored)
     : { verdict: withReasons(fresh, input.reasons ?? []), replaces: true }

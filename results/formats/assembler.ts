@@ -18,6 +18,7 @@ import { GROWING } from '../../checkers/shared/quiescence.ts'
 import { excerpt, type RawEvent, type ReadOptions, type Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { isPair, pairOf } from './jepsen.ts'
+import { interleave } from './sessions.ts'
 
 interface HeldEvent {
   readonly event: RawEvent
@@ -44,6 +45,7 @@ export class HistoryAssembler implements Sink {
   private begun = false
   private readonly missingProcesses = new MissingProcesses()
   private named = false
+  private hasRealTime = true
 
   /** @param jepsen whether clocks may run backwards and keys be a part of the values */
   constructor(
@@ -51,7 +53,7 @@ export class HistoryAssembler implements Sink {
     private readonly options: ReadOptions,
     private readonly jepsen: boolean,
   ) {
-    if (options.sortByTime === true) this.kept = []
+    if (options.sortByTime === true || options.realTime === false) this.kept = []
   }
 
   add(event: RawEvent, line: number): void {
@@ -72,6 +74,11 @@ export class HistoryAssembler implements Sink {
 
   note(text: string): void {
     this.notes.push(text)
+  }
+
+  forgetRealTime(): void {
+    this.hasRealTime = false
+    this.kept = undefined
   }
 
   /** The history, behind the last event. @throws FormatError for keys that were asked for and are not there */
@@ -99,7 +106,9 @@ export class HistoryAssembler implements Sink {
     if (told || options.independent === true) this.builder.separate(pairOf)
     if (this.jepsen && options.failedCas !== 'observe') this.builder.explainFailures()
     if (options.isGrowing === true) this.markAsGrowing()
-    return { history: this.builder.build(), notes: this.notes }
+    const history = this.builder.build()
+    history.hasRealTime = this.hasRealTime && options.realTime !== false
+    return { history, notes: this.notes }
   }
 
   private markAsGrowing(): void {
@@ -117,8 +126,10 @@ export class HistoryAssembler implements Sink {
       this.note(
         `${this.name}: no invocations: an operation may have begun at any time since the one before it of its process`,
       )
-    const renumbered = !complete || this.options.sortByTime === true
-    for (const { event, line } of complete ? sorted : withInvocations(sorted)) {
+    const isGuessed = this.options.realTime === false
+    const ordered = isGuessed ? guessOrder(sorted) : sorted
+    const renumbered = !complete || isGuessed || this.options.sortByTime === true
+    for (const { event, line } of complete ? ordered : withInvocations(ordered)) {
       const { index: _, ...rest } = event
       this.take(renumbered ? rest : event, line)
     }
@@ -223,6 +234,26 @@ class MissingProcesses {
     this.open.splice(this.open.indexOf(one), 1)
     return one.process
   }
+}
+
+/** Drops the times. Interleaves the processes if the file lists them one after another; any other order is the better guess. */
+const guessOrder = (events: readonly HeldEvent[]): readonly HeldEvent[] => {
+  const untimed = events.map(({ event: { time: _, ...event }, line }) => ({ event, line }))
+  const sessions: HeldEvent[][][] = []
+  const seen = new Set<unknown>()
+  let last: RawEvent | undefined
+  for (const one of untimed) {
+    const { process } = one.event
+    const isNew = last === undefined || last.process !== process
+    if (process === undefined || (isNew && seen.has(process))) return untimed
+    seen.add(process)
+    if (isNew) sessions.push([])
+    const operations = sessions.at(-1)!
+    if (isNew || last!.type !== 'invoke') operations.push([])
+    operations.at(-1)!.push(one)
+    last = one.event
+  }
+  return interleave(sessions).flat()
 }
 
 /** Completions with the invocations that they lack, each as early as its process allows. */

@@ -44,7 +44,7 @@ const parseDigits = (digits: string, radix: number): bigint | undefined => {
   return whole
 }
 
-const toExactValue = (whole: bigint): number | string =>
+export const toExactValue = (whole: bigint): number | string =>
   Number.isSafeInteger(Number(whole)) ? Number(whole) : String(whole)
 
 const reduceRatio = (above: bigint, below: bigint): number | string | undefined => {

@@ -13,8 +13,23 @@ export const formatNames = [
   'jepsen-log',
   'porcupine-etcd',
   'porcupine-kv',
+  'dbcop',
+  'dbcop-json',
+  'dbcop-text',
+  'polysi',
+  'cobra',
+  'etcd-report',
 ] as const
 export type FormatName = (typeof formatNames)[number]
+
+/** The formats with sessions of register transactions. They have an initial state of their own, and no real time. */
+export const sessionFormats: readonly FormatName[] = [
+  'dbcop',
+  'dbcop-json',
+  'dbcop-text',
+  'polysi',
+  'cobra',
+]
 
 /** How a history is to be read. */
 export interface ReadOptions {
@@ -34,6 +49,8 @@ export interface ReadOptions {
   readonly sortByTime?: boolean
   /** Whether the file is still being written: only whole lines count, and the history ends with `GROWING`. */
   readonly isGrowing?: boolean
+  /** False if the order of the events of different processes means nothing. */
+  readonly realTime?: boolean
 }
 
 export interface Format {
@@ -63,6 +80,8 @@ export interface Sink {
   unknownField(field: string, line: number): void
   /** Says something that changes nothing. */
   note(text: string): void
+  /** Says that the order of the events of different processes is a guess. */
+  forgetRealTime(): void
 }
 
 /** A piece of foreign text for an error message: quoted, short and on one line. */

@@ -3,17 +3,23 @@
  * file in pieces, so that its size is bounded by the history and not by the text, and names file and line
  * in every error.
  */
-import { closeSync, openSync, readSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
+import { join } from 'node:path'
 import { openRegular } from '../regular-file.ts'
 import { attempt } from '../store.ts'
 import { HistoryAssembler } from './assembler.ts'
+import { cobra } from './cobra.ts'
+import { dbcop, dbcopJson, dbcopText } from './dbcop.ts'
 import { edn } from './edn.ts'
-import { excerpt, type Format, type FormatName, type ReadOptions } from './format.ts'
+import { etcdReport } from './etcd-report.ts'
+import type { FolderFormat } from './folder-format.ts'
+import { excerpt, type Format, type FormatName, formatNames, type ReadOptions } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { fillWithWholeLines } from './growing.ts'
 import { jepsenLog, porcupineEtcd } from './jepsen-log.ts'
 import { json } from './json.ts'
 import { jsonl } from './jsonl.ts'
+import { polysi } from './polysi.ts'
 import { porcupineKv } from './porcupine-kv.ts'
 import { type Fill, Source } from './source.ts'
 
@@ -21,7 +27,21 @@ export type { FormatName, ReadOptions } from './format.ts'
 export { FormatError } from './format-error.ts'
 
 /** All formats; the first that recognises a file reads it. */
-const formats: readonly Format[] = [jsonl, json, porcupineEtcd, porcupineKv, edn, jepsenLog]
+const formats: readonly Format[] = [
+  dbcop,
+  dbcopJson,
+  dbcopText,
+  polysi,
+  jsonl,
+  json,
+  porcupineEtcd,
+  porcupineKv,
+  edn,
+  jepsenLog,
+]
+const folderFormats: readonly FolderFormat[] = [cobra, etcdReport]
+/** dbcop puts each history into a folder of its own. */
+const DBCOP_FILE = 'history.bincode'
 
 /** The format of a text that begins like this, or undefined. */
 export const recognise = (head: string): FormatName | undefined =>
@@ -30,6 +50,27 @@ export const recognise = (head: string): FormatName | undefined =>
 /** Reads a history. @throws FormatError; errors of the file system as they come */
 export const readHistory = (path: string, options: ReadOptions = {}) =>
   readAndClose(openSync(path, 'r'), path, options)
+
+/** Whether a folder contains the history of another tool. */
+export const isHistoryFolder = (folder: string): boolean => {
+  const names = readdirSync(folder)
+  return names.includes(DBCOP_FILE) || folderFormats.some((format) => format.recognises(names))
+}
+
+/** Reads the history in a folder of another tool. @throws FormatError, StoreError */
+export const readHistoryFolder = (folder: string, options: ReadOptions = {}) => {
+  const names = readdirSync(folder)
+  const format = folderFormats.find((one) =>
+    options.format === undefined ? one.recognises(names) : one.name === options.format,
+  )
+  if (format === undefined) return readRunHistory(join(folder, DBCOP_FILE), options)
+  const assembler = new HistoryAssembler(folder, {}, false)
+  format.read(folder, assembler)
+  const { history, notes } = assembler.end()
+  history.hasRealTime &&= options.realTime !== false
+  if (history.length > 0) return { history, notes, format: format.name }
+  throw new FormatError(`${folder}: found no operation: expected ${format.summary}`)
+}
 
 /** Reads the history in a run's folder, where it must be a regular file. @throws FormatError, StoreError */
 export const readRunHistory = (path: string, options: ReadOptions = {}) => {
@@ -110,11 +151,19 @@ const readFrom = (fill: Fill, name: string, options: ReadOptions) => {
 }
 
 const formatOf = (head: string, name: string, wanted: FormatName | undefined): Format => {
+  const ofFolders = folderFormats.find((format) =>
+    wanted === undefined ? format.recognisesFile(head) : format.name === wanted,
+  )
+  if (ofFolders !== undefined)
+    throw new FormatError(`${name}: found one file: expected the folder with ${ofFolders.summary}`)
   const found = formats.find((format) =>
     wanted === undefined ? format.recognises(head) : format.name === wanted,
   )
   if (found !== undefined) return found
   const first = head.split('\n').find((line) => line.trim() !== '') ?? ''
-  const expected = formats.map((format) => `${format.name} (${format.summary})`).join('; ')
+  const expected = formats
+    .toSorted((a, b) => formatNames.indexOf(a.name) - formatNames.indexOf(b.name))
+    .map((format) => `${format.name} (${format.summary})`)
+    .join('; ')
   throw new FormatError(`${name}:1: unknown format: found ${excerpt(first)}: expected ${expected}`)
 }

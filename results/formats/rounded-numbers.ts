@@ -25,6 +25,18 @@ export const refuseRoundedNumbers = <T>(values: T, text: string): T => {
   return values
 }
 
+/** Parses JSON from programs with 64-bit integers: those beyond 2^53 become strings. @throws FormatError */
+export const parseExactJson = (text: string, place: string): unknown => {
+  const quoted = text.replaceAll(STRING_OR_LONG, (found) =>
+    found.startsWith('"') || !isLarge(Number(found)) ? found : `"${found}"`,
+  )
+  try {
+    return refuseDeepNesting(JSON.parse(quoted))
+  } catch (error) {
+    throw new FormatError(`${place}: expected JSON: ${(error as Error).message.split('\n')[0]}`)
+  }
+}
+
 /** For JSON files that recursive code reads, such as a schema. @throws FormatError when a value is nested too deeply */
 export const refuseDeepNesting = <T>(value: T): T => {
   inspect(value, 0)
@@ -42,6 +54,8 @@ export const refuseDeepFields = (map: Fields): void => {
 /** Digits that may be more than a number holds, and those behind the point. */
 const LARGE = /(?<![\d.])(\d{16,})(?:\.(\d+))?(?![\d.eE])/g
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g
+
+const STRING_OR_LONG = new RegExp(`${STRING.source}|(?<![\\d.])-?\\d{16,}(?![\\d.eE])`, 'g')
 
 const isLarge = (number: number): boolean => Math.abs(number) > Number.MAX_SAFE_INTEGER
 

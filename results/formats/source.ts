@@ -56,6 +56,12 @@ export class Source {
     return length > 0
   }
 
+  /** All that is not consumed yet, for formats that cannot be read in pieces. */
+  rest(): Buffer {
+    while (this.readMore());
+    return this.bytes.subarray(this.at, this.end)
+  }
+
   /** Consumes up to a place and counts the lines. */
   advance(to: number): void {
     for (;;) {

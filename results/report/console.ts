@@ -136,13 +136,17 @@ const describeRun = (run: RunRecord): string => {
 }
 
 const proofLines = (found: Proof): readonly string[] => {
-  const { anomaly, operations, total, digits } = found
+  const { anomaly, operations, total, digits, hasRealTime } = found
   const some = total > operations.length ? `${operations.length} of the ${count(total)}` : 'the'
   const by = `${line(anomaly.type, 60)}, found by ${line(anomaly.checker, 60)}`
-  const rows = operations.map((operation) => operationCells(operation, digits))
+  const cells = (operation: (typeof operations)[number]): readonly string[] => {
+    const all = operationCells(operation, digits)
+    return hasRealTime ? all : [String(operation.index), ...all.slice(1, -1)]
+  }
+  const heads = hasRealTime ? operationHeads : ['operation', ...operationHeads.slice(1, -1)]
   return [
     ...wrap(`${some} operations that prove it (${by})`, WIDTH),
-    ...textTable(operationHeads, rows, { width: WIDTH }),
+    ...textTable(heads, operations.map(cells), { width: WIDTH }),
     ...reasoningLines(anomaly.reasoning ?? []),
   ]
 }

@@ -48,6 +48,8 @@ export const proof = (
     operations,
     /** Decimal places of seconds that tell all their starts and ends apart. */
     digits: digitsFor(operations),
+    /** False if the times of the operations are only their places in a guessed order. */
+    hasRealTime: history.hasRealTime,
     /** How many operations the checker named. */
     total: all.length,
     /** From the first of these faults or operations to the last operation, ns. */

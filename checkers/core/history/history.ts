@@ -80,6 +80,8 @@ export interface Columns {
 
 export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>> {
   private hasTimes: boolean | undefined
+  /** False if only the events of each process are in their true order. Checkers do not look at it: their caller must. */
+  hasRealTime = true
 
   constructor(
     readonly length: number,

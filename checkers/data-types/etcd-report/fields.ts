@@ -1,0 +1,65 @@
+/** Reads the objects of a report as Go does: a missing field is zero, false or empty. */
+import { NotInModel } from '../../core/model.ts'
+
+export class Fields {
+  private readonly fields: Readonly<Record<string, unknown>>
+
+  /** @param path names the object in errors @throws NotInModel, as all methods do */
+  constructor(
+    value: unknown,
+    private readonly path: string,
+  ) {
+    if (typeof value !== 'object' || value === null || Array.isArray(value))
+      throw new NotInModel(`${path}: expected an object of etcd's robustness tests`)
+    this.fields = value as Record<string, unknown>
+  }
+
+  /** Refuses other fields, because a newer etcd may have given them a meaning. */
+  only(...names: readonly string[]): this {
+    const other = Object.keys(this.fields).find((name) => !names.includes(name))
+    if (other === undefined) return this
+    throw this.wrong(other, `only ${names.join(', ')}`)
+  }
+
+  has(name: string): boolean {
+    return this.fields[name] !== undefined
+  }
+
+  integer(name: string): number {
+    return this.get(name, 0, Number.isSafeInteger, 'an integer')
+  }
+
+  text(name: string): string {
+    return this.get(name, '', (value) => typeof value === 'string', 'a string')
+  }
+
+  flag(name: string): boolean {
+    return this.get(name, false, (value) => typeof value === 'boolean', 'true or false')
+  }
+
+  /** An integer of 64 bits, which is a string beyond 2^53. Empty for zero. */
+  id(name: string): string {
+    const isId = (value: unknown): boolean => typeof value === 'string' || Number.isInteger(value)
+    return String(this.get(name, '', isId, 'an integer') || '')
+  }
+
+  object(name: string): Fields {
+    return new Fields(this.fields[name] ?? {}, `${this.path}.${name}`)
+  }
+
+  list(name: string): readonly Fields[] {
+    const all = this.get<readonly unknown[]>(name, [], Array.isArray, 'a list')
+    return all.map((one, nth) => new Fields(one, `${this.path}.${name}[${nth}]`))
+  }
+
+  wrong(name: string, expected: string): NotInModel {
+    const found = JSON.stringify(this.fields[name])?.slice(0, 60) ?? 'missing'
+    return new NotInModel(`${this.path}.${name} is ${found}: expected ${expected}`)
+  }
+
+  private get<T>(name: string, empty: T, fits: (value: unknown) => boolean, expected: string): T {
+    const value = this.fields[name] ?? empty
+    if (fits(value)) return value as T
+    throw this.wrong(name, expected)
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * `etcd-report`: a report of etcd's robustness tests (`tests/robustness/validate` in its repository). It is valid if one
+ * order of the requests keeps real time, and explains every response, every read of a past revision and every watch.
+ *
+ * etcd's own check learns from the servers' logs which of the requests without a response took effect. This one needs
+ * only the clients' files, and searches for such a choice. The watches usually leave just one.
+ */
+import type { Anomaly, CheckerPlugin, Limits, Verdict } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import type { Part } from '../../core/model.ts'
+import { makeVerdict } from '../../shared/define-checker.ts'
+import { checkLimits, runWithinLimits, unlessOutOfLimits } from '../../shared/limits.ts'
+import { minimize } from '../../shared/minimize.ts'
+import { readOperations, restrictPart } from '../../shared/part.ts'
+import {
+  createProblem,
+  createSearch,
+  runSearch,
+} from '../../strong-consistency/linearizable/problem.ts'
+import { describeOperation } from './describe.ts'
+import { etcdModel } from './model.ts'
+import { type Contradiction, findDisorder, findObservers, type Observer } from './observers.ts'
+import type { EtcdOperation } from './requests.ts'
+import { EMPTY, type Store } from './store.ts'
+
+type Operations = Part<EtcdOperation>
+/** An anomaly whose `ops` are still numbers of operations. */
+type Finding = Anomaly
+
+const check = (history: History, limits: Limits): Verdict => {
+  checkLimits(limits, 0)
+  const { whole } = readOperations(
+    history,
+    etcdModel(() => true),
+  )
+  const watches = whole.ops.filter(({ f }) => f === 'watch').length
+  const stats = { requests: whole.ops.length - watches, watches }
+  const plain = [...findDisorders(whole), ...findRevisionGoingBack(whole)]
+  const isFresh = whole.ops.some(showsEmptyStart)
+  const findings = plain.length === 0 && isFresh ? findInexplicable(whole, limits) : plain
+  const anomalies = findings.map((finding) => ({
+    ...finding,
+    ops: finding.ops.map((op) => history.columns.index[whole.start[op]!]!).sort((a, b) => a - b),
+  }))
+  const isAnswered = whole.ops.some(({ response }) => response !== undefined)
+  return makeVerdict(
+    anomalies,
+    [isFresh ? undefined : 'no response shows that the store was empty at the start (revision 1)'],
+    stats,
+    isAnswered ? undefined : 'no request was answered',
+  )
+}
+
+/** A response of the first revision, or from the put that created the second. */
+const showsEmptyStart = (op: EtcdOperation): boolean => {
+  const { revision, failed } = op.response ?? {}
+  if (revision !== EMPTY.revision + 1 || op.f !== 'txn') return revision === EMPTY.revision
+  return op.transaction[failed ? 'failure' : 'success'].some(({ kind }) => kind === 'put')
+}
+
+/** The first watch with each kind of disorder. */
+const findDisorders = ({ ops }: Operations): Finding[] => {
+  const found = new Map<string, Finding>()
+  for (const [number, op] of ops.entries()) {
+    const disorder = op.f === 'watch' ? findDisorder(op.watch) : undefined
+    if (disorder !== undefined && !found.has(disorder.type))
+      found.set(disorder.type, { ...disorder, ops: [number] })
+  }
+  return [...found.values()]
+}
+
+/** The most common violation, a lost write or a stale read, has a proof of two operations. */
+const findRevisionGoingBack = ({ ops, start, end, returns }: Operations): Finding[] => {
+  const revisionOf = (number: number): number => ops[number]?.response?.revision ?? 0
+  let [newest, returned] = [-1, 0]
+  for (const [number, op] of ops.entries()) {
+    for (; returned < returns.length && end[returns[returned]!]! < start[number]!; returned++)
+      if (revisionOf(returns[returned]!) > revisionOf(newest)) newest = returns[returned]!
+    if (revisionOf(number) === 0 || revisionOf(number) >= revisionOf(newest)) continue
+    const summary =
+      `the revision went back: ${describeOperation(op)}, ` +
+      `although this had completed before: ${describeOperation(ops[newest]!)}`
+    return [{ type: 'nonlinearizable', summary, ops: [newest, number] }]
+  }
+  return []
+}
+
+/** @throws OutOfLimits, but not once a violation is known */
+const findInexplicable = (whole: Operations, limits: Limits): Finding[] => {
+  const observers = findObservers(whole.ops)
+  let smallest = searchWith(whole, observers, limits)
+  if (smallest.finding === undefined) return []
+  const budget = 10_000 + 4 * smallest.configurations
+  const violates = (some: readonly Observer[]): boolean => {
+    const result = searchWith(whole, some, limits, budget)
+    if (result.finding !== undefined) smallest = result
+    return result.finding !== undefined
+  }
+  // The requests are to blame if they contradict each other, and otherwise as few observers as possible.
+  const explain = (): void => {
+    if (!violates([])) minimize(observers, violates)
+  }
+  unlessOutOfLimits(explain, () => {})
+  return [smallest.finding]
+}
+
+/** Searches for an order of all requests that these observers agree with. @throws OutOfLimits */
+const searchWith = (
+  whole: Operations,
+  observers: readonly Observer[],
+  limits: Limits,
+  budget?: number,
+): { readonly finding?: Finding; readonly configurations: number } => {
+  const chosen = new Set(observers.map(({ number }) => number))
+  const kept = [...whole.ops.keys()].filter(
+    (one) => whole.ops[one]!.f !== 'watch' || chosen.has(one),
+  )
+  const part = restrictPart(whole, kept)
+  const byRevision = new Map<number, readonly Observer[]>()
+  /** The acknowledged write that an observer contradicted last. */
+  let refused: { op: EtcdOperation; by: Observer; why: Contradiction } | undefined
+  let reached = EMPTY.revision
+  const allows = (before: Store, after: Store, op: EtcdOperation): boolean => {
+    const { revision } = after
+    if (!byRevision.has(revision))
+      byRevision.set(
+        revision,
+        observers.filter(({ from, to }) => from <= revision && revision <= to),
+      )
+    for (const by of byRevision.get(revision)!) {
+      const why = by.compare(before, after)
+      if (why === undefined) continue
+      if (op.response !== undefined && revision > reached) refused = { op, by, why }
+      return false
+    }
+    if (revision > reached) [reached, refused] = [revision, undefined]
+    return true
+  }
+  const search = createSearch(createProblem(part, etcdModel(allows)))
+  const isViolated = runSearch(search, limits, budget) === 'violation'
+  const { configurations } = search
+  if (!isViolated) return { configurations }
+  if (refused !== undefined) {
+    const ops = [whole.ops.indexOf(refused.op), refused.by.number]
+    return {
+      finding: { type: refused.why.type, summary: refused.why.describe(), ops },
+      configurations,
+    }
+  }
+  const stuck = kept[part.returns[search.deepest]!]!
+  return { finding: describeDeadEnd(whole, stuck, observers), configurations }
+}
+
+/** The most observers that a proof names. */
+const MOST_OBSERVERS = 4
+
+const describeDeadEnd = (
+  { ops }: Operations,
+  stuck: number,
+  observers: readonly Observer[],
+): Finding => {
+  const others = observers.map(({ number }) => number).filter((number) => number !== stuck)
+  const named = others.length <= MOST_OBSERVERS ? others : []
+  const together =
+    others.length === 0
+      ? ''
+      : `, together with ${named.map((one) => describeOperation(ops[one]!)).join(' and ') || 'the watches and the reads of past revisions'}`
+  return {
+    type: observers.length === 0 ? 'nonlinearizable' : 'inconsistent-revisions',
+    summary: `no order of the requests, with or without those that got no response, explains ${describeOperation(ops[stuck]!)}${together}`,
+    ops: [stuck, ...named],
+  }
+}
+
+export default {
+  summary: "a report of etcd's robustness tests: linearizable requests, past revisions and watches",
+  check: (history, limits) => runWithinLimits('etcd-report', () => check(history, limits)),
+} satisfies CheckerPlugin

@@ -1,0 +1,75 @@
+/** The store as a model for the search for a linearization. */
+import type { Model } from '../../core/model.ts'
+import { describeOperation } from './describe.ts'
+import { findSpan } from './observers.ts'
+import { type EtcdOperation, type Response, readEtcdOperation } from './requests.ts'
+import {
+  EMPTY,
+  grantLease,
+  isSameResult,
+  type Result,
+  readRange,
+  revokeLease,
+  runTransaction,
+  type Store,
+} from './store.ts'
+
+/** @param allows whether an operation may create the next revision in this way */
+export const etcdModel = (
+  allows: (before: Store, after: Store, op: EtcdOperation) => boolean,
+): Model<Store, EtcdOperation> => ({
+  name: 'etcd-report',
+  summary: "etcd's key-value store",
+  init: EMPTY,
+  operation: readEtcdOperation,
+  step: (before, op) => {
+    const after = apply(before, op)
+    const revision = op.response?.revision
+    if (after === undefined || (revision && revision !== after.revision)) return undefined
+    return after.revision === before.revision || allows(before, after, op) ? after : undefined
+  },
+  pure: (op) =>
+    op.f === 'txn'
+      ? [...op.transaction.success, ...op.transaction.failure].every(({ kind }) => kind === 'range')
+      : op.f === 'range' || op.f === 'watch' || op.response?.refusal !== undefined,
+  stateKey: (store) => JSON.stringify(store),
+  opKey: (op) => (op.f === 'watch' ? findSpan(op.watch).to : JSON.stringify(op)),
+  describe: describeOperation,
+})
+
+const apply = (before: Store, op: EtcdOperation): Store | undefined => {
+  const { response } = op
+  switch (op.f) {
+    case 'txn': {
+      const { after, failed, results } = runTransaction(before, op.transaction)
+      const agrees =
+        response === undefined || (response.failed === failed && returned(response, results))
+      return agrees ? after : undefined
+    }
+    case 'range': {
+      const revision = op.revision || before.revision
+      if (response?.refusal !== findRefusal(before, revision, before.compacted)) return undefined
+      // Observers judge the contents of past revisions, but no request creates the first one.
+      const known = op.revision === 0 ? before : op.revision === EMPTY.revision ? EMPTY : undefined
+      if (known === undefined || response === undefined || response.refusal) return before
+      return returned(response, [readRange(known, op.range)]) ? before : undefined
+    }
+    case 'compact': {
+      const refusal = findRefusal(before, op.revision, before.compacted + 1)
+      if (response?.refusal !== refusal) return undefined
+      return refusal === undefined ? { ...before, compacted: op.revision } : before
+    }
+    case 'leaseGrant':
+      return grantLease(before, op.lease)
+    case 'leaseRevoke':
+      return revokeLease(before, op.lease)
+    case 'watch':
+      return findSpan(op.watch).to <= before.revision ? before : undefined
+  }
+}
+
+const findRefusal = (store: Store, revision: number, least: number): Response['refusal'] =>
+  revision < least ? 'compacted' : revision > store.revision ? 'future' : undefined
+
+const returned = ({ results }: Response, stored: readonly Result[]): boolean =>
+  results.length === stored.length && results.every((seen, nth) => isSameResult(seen, stored[nth]!))

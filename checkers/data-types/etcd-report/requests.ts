@@ -1,0 +1,186 @@
+/** Reads the requests, responses and watches of a report (`tests/robustness/model` in etcd's repository). */
+import type { Recorded } from '../../core/model.ts'
+import { Fields } from './fields.ts'
+import type { Action, Range, Result, Transaction, Version } from './store.ts'
+
+export type Request =
+  /** `revision` is 0 for the current one. */
+  | { readonly f: 'range'; readonly range: Range; readonly revision: number }
+  | { readonly f: 'txn'; readonly transaction: Transaction }
+  | { readonly f: 'leaseGrant' | 'leaseRevoke'; readonly lease: string }
+  | { readonly f: 'compact'; readonly revision: number }
+  | { readonly f: 'watch'; readonly watch: Watch }
+
+export interface Response {
+  /** 0 where it says nothing about the store. */
+  readonly revision: number
+  /** Whether a condition of the transaction was false. */
+  readonly failed: boolean
+  readonly results: readonly Result[]
+  /** Why etcd refused the revision of the request. */
+  readonly refusal?: 'compacted' | 'future'
+}
+
+/** Without a response, the request may have taken effect or not. */
+export type EtcdOperation = Request & { readonly response?: Response }
+
+export interface WatchEvent {
+  readonly key: string
+  /** Undefined for a deletion. */
+  readonly value: string | undefined
+  readonly revision: number
+  readonly isCreate: boolean
+  /** etcd may leave it out after a compaction. */
+  readonly previous: Version | undefined
+}
+
+export interface Watch {
+  readonly key: string
+  readonly isPrefix: boolean
+  /** 0 for the time of the request. */
+  readonly start: number
+  /** `progress` says that all events up to this revision have been reported. */
+  readonly batches: readonly {
+    readonly events: readonly WatchEvent[]
+    readonly progress?: number
+  }[]
+}
+
+/** Undefined for an operation that neither changes nor shows the store. @throws NotInModel */
+export const readEtcdOperation = (recorded: Recorded): EtcdOperation | undefined => {
+  const { f, value, result, outcome } = recorded
+  if (outcome === 'fail' || f === 'defragment') return undefined
+  const input = new Fields(value, 'Input')
+  const output = outcome === 'ok' ? new Fields(result, 'Output') : undefined
+  if (f === 'watch') return output && { f, watch: readWatch(input.object('Request'), output) }
+  const request = readRequest(input)
+  // The client of a grant that failed does not know the lease, so it cannot use it.
+  if ('lease' in request && request.lease === '') return undefined
+  return output === undefined ? request : { ...request, response: readResponse(request, output) }
+}
+
+const RANGE_FIELDS = ['Start', 'End', 'Limit', 'KeysOnly']
+
+const readRequest = (input: Fields): Request => {
+  const f = input.text('Type')
+  const part = (name: string, ...fields: readonly string[]): Fields =>
+    input
+      .only('Type', name)
+      .object(name)
+      .only(...fields)
+  switch (f) {
+    case 'range': {
+      const range = part('Range', ...RANGE_FIELDS, 'Revision')
+      return { f, range: readRangeOptions(range), revision: Math.max(0, range.integer('Revision')) }
+    }
+    case 'txn': {
+      const txn = part('Txn', 'Conditions', 'OperationsOnSuccess', 'OperationsOnFailure')
+      const conditions = txn.list('Conditions').map((condition) => ({
+        key: condition.only('Key', 'ExpectedRevision', 'ExpectedVersion').text('Key'),
+        modRevision: condition.integer('ExpectedRevision'),
+        version: condition.integer('ExpectedVersion'),
+      }))
+      const success = txn.list('OperationsOnSuccess').map(readAction)
+      const failure = txn.list('OperationsOnFailure').map(readAction)
+      return { f, transaction: { conditions, success, failure } }
+    }
+    case 'leaseGrant':
+      return { f, lease: part('LeaseGrant', 'LeaseID').id('LeaseID') }
+    case 'leaseRevoke':
+      return { f, lease: part('LeaseRevoke', 'LeaseID').id('LeaseID') }
+    case 'compact':
+      return { f, revision: part('Compact', 'Revision').integer('Revision') }
+    default:
+      throw input.wrong('Type', 'range, txn, leaseGrant, leaseRevoke, compact or defragment')
+  }
+}
+
+const readRangeOptions = (range: Fields): Range => ({
+  start: range.text('Start'),
+  end: range.text('End'),
+  limit: range.integer('Limit'),
+  keysOnly: range.flag('KeysOnly'),
+})
+
+const readAction = (action: Fields): Action => {
+  const type = action.only('Type', 'Range', 'Put', 'Delete').text('Type')
+  if (type === 'range-operation')
+    return { kind: 'range', range: readRangeOptions(action.object('Range').only(...RANGE_FIELDS)) }
+  if (type === 'delete-operation')
+    return { kind: 'delete', key: action.object('Delete').only('Key').text('Key') }
+  if (type !== 'put-operation')
+    throw action.wrong('Type', 'range-operation, put-operation or delete-operation')
+  const put = action.object('Put').only('Key', 'Value', 'LeaseID')
+  return { kind: 'put', key: put.text('Key'), value: readValue(put), lease: put.id('LeaseID') }
+}
+
+const readResponse = ({ f }: Request, output: Fields): Response => {
+  const nothing = { revision: 0, failed: false, results: [] }
+  const error = output.text('ClientError')
+  const refusal = /compacted/.test(error)
+    ? 'compacted'
+    : /future/.test(error)
+      ? 'future'
+      : undefined
+  if (refusal !== undefined && (f === 'compact' || f === 'range')) return { ...nothing, refusal }
+  if (error !== '') throw output.wrong('ClientError', 'a compacted or a future revision')
+  // A compaction is answered later than it takes effect, with the revision of that time.
+  if (f === 'compact') return nothing
+  const revision = output.integer('Revision')
+  if (revision <= 0) throw output.wrong('Revision', 'the revision of the store')
+  const txn = output.object('Txn')
+  const results = f === 'range' ? [output.object('Range')] : txn.list('Results')
+  return { revision, failed: txn.flag('Failure'), results: results.map(readResult) }
+}
+
+const readResult = (result: Fields): Result => ({
+  versions: result.list('KVs').map((one) => readVersion(one.text('Key'), one)),
+  count: result.integer('Count'),
+  deleted: result.integer('Deleted'),
+})
+
+const readVersion = (key: string, version: Fields): Version => ({
+  key,
+  value: readValue(version),
+  modRevision: version.integer('ModRevision'),
+  version: version.integer('Version'),
+})
+
+/** From this length on, a report has the hash of a value, except in the puts of transactions. */
+const HASHED_BYTES = 20
+
+const readValue = (owner: Fields): string => {
+  const value = owner.object('Value')
+  if (value.integer('Hash') !== 0) return `hash ${value.integer('Hash')}`
+  const text = value.text('Value')
+  const bytes = new TextEncoder().encode(text)
+  if (bytes.length < HASHED_BYTES) return JSON.stringify(text)
+  // FNV-1a with 32 bits.
+  return `hash ${bytes.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5) >>> 0}`
+}
+
+const readWatch = (request: Fields, output: Fields): Watch => ({
+  key: request
+    .only('Key', 'Revision', 'WithPrefix', 'WithProgressNotify', 'WithPrevKV')
+    .text('Key'),
+  isPrefix: request.flag('WithPrefix'),
+  start: request.integer('Revision'),
+  batches: output.list('Responses').map((response) => ({
+    events: response.list('Events').map(readEvent),
+    ...(response.flag('IsProgressNotify') && { progress: response.integer('Revision') }),
+  })),
+})
+
+const readEvent = (event: Fields): WatchEvent => {
+  const type = event.text('Type')
+  if (type !== 'put-operation' && type !== 'delete-operation')
+    throw event.wrong('Type', 'put-operation or delete-operation')
+  const key = event.text('Key')
+  return {
+    key,
+    value: type === 'put-operation' ? readValue(event) : undefined,
+    revision: event.integer('Revision'),
+    isCreate: event.flag('IsCreate'),
+    previous: event.has('PrevValue') ? readVersion(key, event.object('PrevValue')) : undefined,
+  }
+}

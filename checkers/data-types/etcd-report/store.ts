@@ -1,0 +1,123 @@
+/** etcd's key-value store as one client sees it: revisions, transactions, leases and compaction. */
+
+export interface Version {
+  readonly key: string
+  /** In quotes, or a hash. */
+  readonly value: string
+  readonly modRevision: number
+  /** How often the key was put since its creation; 0 in reports that do not record it. */
+  readonly version: number
+}
+
+type Entry = Version & { readonly lease: string }
+
+export interface Store {
+  readonly revision: number
+  readonly compacted: number
+  /** Sorted by key. */
+  readonly entries: readonly Entry[]
+  /** Sorted. */
+  readonly leases: readonly string[]
+}
+
+/** etcd lets a client compact revision 0 once. */
+export const EMPTY: Store = { revision: 1, compacted: -1, entries: [], leases: [] }
+
+export interface Range {
+  readonly start: string
+  /** Empty for a single key. */
+  readonly end: string
+  readonly limit: number
+  readonly keysOnly: boolean
+}
+
+export type Action =
+  | { readonly kind: 'range'; readonly range: Range }
+  | { readonly kind: 'put'; readonly key: string; readonly value: string; readonly lease: string }
+  | { readonly kind: 'delete'; readonly key: string }
+
+export interface Transaction {
+  /** A positive version is compared, and otherwise the revision. */
+  readonly conditions: readonly Omit<Version, 'value'>[]
+  readonly success: readonly Action[]
+  readonly failure: readonly Action[]
+}
+
+/** The result of one action. */
+export interface Result {
+  readonly versions: readonly Version[]
+  readonly count: number
+  readonly deleted: number
+}
+
+const NO_RESULT: Result = { versions: [], count: 0, deleted: 0 }
+export const NO_VALUE = '""'
+/** As the end of a range: all keys from its start on. */
+const NO_END = '\0'
+
+export const findEntry = ({ entries }: Pick<Store, 'entries'>, key: string): Entry | undefined =>
+  entries.find((entry) => entry.key === key)
+
+export const readRange = (
+  { entries }: Pick<Store, 'entries'>,
+  { start, end, limit, keysOnly }: Range,
+): Result => {
+  const all = entries.filter(({ key }) =>
+    end === '' ? key === start : key >= start && (end === NO_END || key < end),
+  )
+  const some = limit > 0 ? all.slice(0, limit) : all
+  const versions = keysOnly ? some.map((one) => ({ ...one, value: NO_VALUE })) : some
+  return { versions, count: all.length, deleted: 0 }
+}
+
+export const runTransaction = (before: Store, { conditions, success, failure }: Transaction) => {
+  const failed = conditions.some(({ key, modRevision, version }) => {
+    const entry = findEntry(before, key)
+    return version > 0 ? entry?.version !== version : (entry?.modRevision ?? 0) !== modRevision
+  })
+  const revision = before.revision + 1
+  let { entries } = before
+  const results = (failed ? failure : success).map((action): Result => {
+    if (action.kind === 'range') return readRange({ entries }, action.range)
+    const { key } = action
+    const old = findEntry({ entries }, key)
+    const others = entries.filter((entry) => entry !== old)
+    if (action.kind === 'delete') {
+      if (old !== undefined) entries = others
+      return { ...NO_RESULT, deleted: old === undefined ? 0 : 1 }
+    }
+    const { value, lease } = action
+    if (lease !== '' && !before.leases.includes(lease)) return NO_RESULT
+    const put = { key, value, modRevision: revision, version: (old?.version ?? 0) + 1, lease }
+    entries = [...others, put].sort(byKey)
+    return NO_RESULT
+  })
+  const after = entries === before.entries ? before : { ...before, revision, entries }
+  return { after, failed, results }
+}
+
+export const grantLease = (before: Store, lease: string): Store => ({
+  ...before,
+  leases: [...before.leases, lease].sort(),
+})
+
+export const revokeLease = (before: Store, lease: string): Store => {
+  const entries = before.entries.filter((entry) => entry.lease !== lease)
+  const revision = before.revision + (entries.length < before.entries.length ? 1 : 0)
+  return { ...before, revision, entries, leases: before.leases.filter((one) => one !== lease) }
+}
+
+export const byKey = (a: { readonly key: string }, b: { readonly key: string }): number =>
+  a.key < b.key ? -1 : a.key > b.key ? 1 : 0
+
+export const isSameVersion = (seen: Version, stored: Version | undefined): boolean =>
+  seen.key === stored?.key &&
+  seen.value === stored.value &&
+  seen.modRevision === stored.modRevision &&
+  (seen.version === 0 || seen.version === stored.version)
+
+export const isSameResult = (seen: Result, stored: Result): boolean =>
+  seen.count === stored.count &&
+  seen.deleted === stored.deleted &&
+  seen.versions.length === stored.versions.length &&
+  seen.versions.every((version, nth) => isSameVersion(version, stored.versions[nth]))

@@ -1,0 +1,187 @@
+/** Reports of etcd's robustness tests, from their folder to the verdict. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { type Limits, unlimited } from '../../checkers/core/checker.ts'
+import etcdReport from '../../checkers/data-types/etcd-report/index.ts'
+import { type EtcdRecords, type Json, recordEtcd } from '../../checkers/testing/etcd.ts'
+import { typesOf } from '../../checkers/testing/verdicts.ts'
+import { readHistoryFolder } from '../../results/formats/read.ts'
+import { commandIn } from '../testing/command.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'schism-etcd-'))
+afterAll(() => rmSync(root, { recursive: true }))
+const schism = commandIn({ cwd: root })
+
+/** As Go writes it: indented objects one after another, with the IDs of leases as numbers. */
+const write = ({ operations, watches }: EtcdRecords): string => {
+  const folder = mkdtempSync(join(root, 'report-'))
+  const files = {
+    'client-1/operations.json': operations.filter(({ ClientId }) => ClientId < 2),
+    'client-2/operations.json': operations.filter(({ ClientId }) => ClientId >= 2),
+    'client-3/watch.json': watches,
+  }
+  for (const [name, objects] of Object.entries(files)) {
+    mkdirSync(join(folder, name, '..'))
+    const text = objects.map((one) => `${JSON.stringify(one, null, 2)}\n`).join('')
+    writeFileSync(join(folder, name), text.replaceAll(/"(\d{19})"/g, '$1'))
+  }
+  return folder
+}
+
+const check = (records: EtcdRecords, limits: Limits = unlimited) =>
+  etcdReport.check(readHistoryFolder(write(records)).history, limits)
+
+const changed = (change: (records: EtcdRecords) => unknown, seed = 1): EtcdRecords => {
+  const records = recordEtcd(seed, 80)
+  change(records)
+  return records
+}
+
+/** A response of the first watch that reports an acknowledged put of an existing key, and its place. */
+const findUpdate = ({ operations, watches: [{ Responses }] }: EtcdRecords) => {
+  const isAcknowledged = ({ Value }: Json): boolean =>
+    operations.some(
+      ({ Input, Output }) => !Output.Error && JSON.stringify(Input).includes(`"${Value?.Value}"`),
+    )
+  const at = Responses.findIndex(
+    ({ Events }: Json) => Events?.length === 1 && Events[0].PrevValue && isAcknowledged(Events[0]),
+  )
+  return { Responses, at, event: Responses[at].Events[0] }
+}
+
+const findRead = ({ operations }: EtcdRecords, isPast: boolean): Json =>
+  operations.findLast(
+    ({ Input, Output }) => Output.Range?.Count > 0 && Input.Range.Revision > 0 === isPast,
+  )
+
+const dropEvent = (records: EtcdRecords): void => {
+  const { Responses, at } = findUpdate(records)
+  Responses.splice(at, 1)
+}
+
+test('the reports of a correct etcd are valid, with and without watches', () => {
+  for (let seed = 0; seed < 25; seed++) {
+    const records = recordEtcd(seed, 80)
+    expect(check(records), `seed ${seed}`).toMatchObject({ valid: true })
+    expect(check({ ...records, watches: [] }), `seed ${seed}`).toMatchObject({ valid: true })
+  }
+})
+
+const mistakes: readonly (readonly [string, string, (records: EtcdRecords) => unknown])[] = [
+  ['a dropped event', 'missing', dropEvent],
+  ['a wrong value', 'altered', (all) => Object.assign(findUpdate(all).event.Value, { Value: 'x' })],
+  ['a wrong previous value', 'altered', (all) => findUpdate(all).event.PrevValue.ModRevision++],
+  [
+    'an update marked as new',
+    'altered',
+    (all) => Object.assign(findUpdate(all).event, { IsCreate: true }),
+  ],
+  [
+    'an event sent twice',
+    'duplicated',
+    ({ watches: [{ Responses }] }) => Responses.unshift(Responses[0]),
+  ],
+  [
+    'swapped events',
+    'out-of-order',
+    ({ watches: [{ Responses }] }) => Responses.unshift(...Responses.splice(1, 1)),
+  ],
+  [
+    'early progress',
+    'after-progress',
+    ({ watches: [{ Responses }] }) => Responses.unshift(Responses.at(-1)),
+  ],
+  [
+    'an event before the start',
+    'before-start',
+    ({ watches }) => Object.assign(watches[0].Request, { Revision: 3 }),
+  ],
+  [
+    'an event of another key',
+    'phantom',
+    ({ watches }) => Object.assign(watches[0].Request, { Key: 'z' }),
+  ],
+  [
+    'progress that no write explains',
+    'inconsistent-revisions',
+    ({ watches }) => Object.assign(watches[0].Responses.at(-1), { Revision: 999 }),
+  ],
+  [
+    'a wrong read of the past',
+    'wrong-past-read',
+    (all) => findRead(all, true).Output.Range.KVs[0].Version++,
+  ],
+  ['a wrong read', 'nonlinearizable', (all) => findRead(all, false).Output.Range.Count++],
+  [
+    'a stale read',
+    'nonlinearizable',
+    (all) => Object.assign(findRead(all, false), { Output: { Revision: 1 } }),
+  ],
+]
+
+test.each(mistakes)('%s is a violation', (_, type, change) => {
+  for (const seed of [1, 2, 3]) expect(check(changed(change, seed)).valid).toBe(false)
+  expect(typesOf(check(changed(change)))).toEqual([type])
+})
+
+test('limits make the verdict unknown until the violation is found, and never afterwards', () => {
+  const { history } = readHistoryFolder(write(changed(dropEvent)))
+  const verdicts = Array.from({ length: 6 }, (_, polls) => {
+    let left = polls
+    return etcdReport.check(history, { exceeded: () => (left-- > 0 ? undefined : 'time') }).valid
+  })
+  expect(verdicts.join()).toMatch(/^(unknown,)+(false,){2,}false$/)
+})
+
+test('a request with a field of a newer etcd is unknown', () => {
+  const verdict = check(
+    changed(({ operations }) => Object.assign(operations[0].Input.Range, { CountOnly: true })),
+  )
+  expect(verdict).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('CountOnly') })
+})
+
+test('a store that was not empty at the start is unknown', () => {
+  const records = recordEtcd(1, 80)
+  const verdict = check({ ...records, operations: records.operations.slice(40) })
+  expect(verdict).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('empty') })
+})
+
+test('a long value equals its hash', () => {
+  const Put = { Key: 'k', Value: { Value: 'abcdefghijklmnopqrstuvwxyz' } }
+  const report = (Hash: number): EtcdRecords => ({
+    operations: [
+      {
+        ClientId: 0,
+        Input: { Type: 'txn', Txn: { OperationsOnSuccess: [{ Type: 'put-operation', Put }] } },
+        Call: 1,
+        Output: { Txn: { Results: [{}] }, Revision: 2 },
+        Return: 2,
+      },
+    ],
+    watches: [
+      {
+        Request: { Key: 'k' },
+        Responses: [
+          { Events: [{ Type: 'put-operation', Key: 'k', Value: { Hash }, Revision: 2 }] },
+        ],
+      },
+    ],
+  })
+  expect([0xb0bc0c82, 1].map((hash) => check(report(hash)).valid)).toEqual([true, false])
+})
+
+test('schism check takes the folder of a report, and refuses one of its files or a broken one', async () => {
+  const [good, bad, broken] = [
+    write(recordEtcd(1, 80)),
+    write(changed(dropEvent)),
+    write(recordEtcd(1, 9)),
+  ]
+  writeFileSync(join(broken, 'client-3/watch.json'), '{}\n{"Request": ')
+  const file = join(good, 'client-1/operations.json')
+  const { stdout, stderr } = await schism('check', good, bad, broken, file)
+  expect(stdout).toMatch(/^VALID[\s\S]*^VIOLATION[\s\S]*reported\s+nothing\s+for\s+revision/m)
+  expect(stderr).toContain('client-3/watch.json:2: expected JSON')
+  expect(stderr).toContain('operations.json: found one file: expected the folder')
+})

@@ -1,0 +1,110 @@
+/**
+ * Checks of histories without real time. The order of their events is a guess, except within a process. So only levels
+ * that ignore real time may judge them, and a verdict must not say what the guess would keep or break.
+ */
+import type { Checker, Stats } from '../../checkers/core/checker.ts'
+import {
+  isolationLevels,
+  levelNamed,
+  unsearched,
+  weakerThan,
+} from '../../checkers/shared/isolation-lattice.ts'
+import { UsageError } from '../errors.ts'
+import type { CheckerChoice, JudgeInput } from './input.ts'
+
+/** The strongest levels that do not need real time. */
+export const STRONGEST_ISOLATION = 'strong-session-serializable'
+const STRONGEST_CONSISTENCY = 'sequential'
+
+const TRANSACTION_CHECKERS = ['rw-register', 'list-append']
+/** A list of what is allowed, so that a new level or checker is refused until it is known to ignore real time. */
+const CONSISTENCY_LEVELS = [
+  'sequential',
+  'causal-memory',
+  'causal-convergence',
+  'causal',
+  'pram',
+  'consistent-prefix',
+  'writes-follow-reads',
+  'monotonic-writes',
+  'monotonic-reads',
+  'read-your-writes',
+]
+
+const isAllowedIsolation = (level: string): boolean => weakerThan(STRONGEST_ISOLATION).has(level)
+
+/**
+ * Completes the user's choice for a history without real time.
+ * @param inferred the model that the operations fit
+ * @param isModel whether a name is that of a model
+ * @throws UsageError for a choice that needs real time
+ */
+export const chooseWithoutRealTime = async (
+  { path, choice = {}, show }: JudgeInput,
+  inferred: string | undefined,
+  isModel: (name: string) => Promise<boolean>,
+): Promise<CheckerChoice> => {
+  const refuse = (what: string, instead: string): UsageError =>
+    new UsageError(`${path}: ${what} needs real time, which this history lacks: ${instead}`)
+  const model = choice.model ?? (inferred === 'multi-register' ? 'rw-register' : inferred)
+  if (show !== undefined) throw refuse('--witness', 'leave it out')
+  if (choice.versionOrder?.includes('linearizable-keys'))
+    throw refuse('--version-order linearizable-keys', 'use sequential-keys')
+  if (model === undefined) return choice
+  if (TRANSACTION_CHECKERS.includes(model)) {
+    const { consistency = [STRONGEST_ISOLATION] } = choice
+    // A name that is no level gets its own message later.
+    const wrong = consistency.find(
+      (name) =>
+        name === 'linearizable' || !isAllowedIsolation(levelNamed(name) ?? STRONGEST_ISOLATION),
+    )
+    if (wrong === undefined) return { ...choice, model, consistency, hasRealTime: false }
+    throw refuse(`--consistency ${wrong}`, `use ${STRONGEST_ISOLATION} or a weaker level`)
+  }
+  if (CONSISTENCY_LEVELS.includes(model)) return { ...choice, model }
+  if (!(await isModel(model)))
+    throw refuse(
+      `--model ${model}`,
+      `use ${TRANSACTION_CHECKERS.join(', ')} or a model such as register`,
+    )
+  const { consistency = [STRONGEST_CONSISTENCY] } = choice
+  const wrong = consistency.find((name) => !CONSISTENCY_LEVELS.includes(name))
+  if (wrong === undefined) return { ...choice, model, consistency }
+  throw refuse(`--consistency ${wrong}`, `use ${CONSISTENCY_LEVELS.join(', ')}`)
+}
+
+/** A note that names what was checked by default. */
+export const describeDefaults = ({ model, consistency = [] }: CheckerChoice): string =>
+  `the history has no real time, only the order of each session: checked with --model ${model}` +
+  consistency.map((level) => ` --consistency ${level}`).join('')
+
+/** Takes the levels and anomalies of real time out of the statistics of a transaction checker. */
+export const hideRealTime =
+  (check: Checker): Checker =>
+  (history, limits) => {
+    const verdict = check(history, limits)
+    return verdict.stats === undefined ? verdict : { ...verdict, stats: restrict(verdict.stats) }
+  }
+
+const restrict = ({ undecided, ...stats }: Stats): Stats => {
+  const listed = (text: Stats[string] | undefined): string[] =>
+    isolationLevels.filter((level) => String(text).split(', ').includes(level))
+  const implied = (levels: readonly string[]): string[] =>
+    isolationLevels.filter(
+      (level) => isAllowedIsolation(level) && levels.some((one) => weakerThan(one).has(level)),
+    )
+  const strongest = (levels: readonly string[]): string[] =>
+    levels.filter((level) => !levels.some((one) => one !== level && weakerThan(one).has(level)))
+  const words = (levels: readonly string[]): string => levels.join(', ') || 'none'
+  const kept = implied(listed(stats.strongest))
+  const open = implied(listed(undecided)).filter(
+    (level) => !kept.includes(level) && !unsearched.has(level),
+  )
+  return {
+    ...Object.fromEntries(Object.entries(stats).filter(([name]) => !name.endsWith('-realtime'))),
+    not: words(listed(stats.not).filter(isAllowedIsolation)),
+    alsoNot: words(listed(stats.alsoNot).filter(isAllowedIsolation)),
+    strongest: words(strongest(kept)),
+    ...(open.length === 0 ? {} : { undecided: words(strongest(open)) }),
+  }
+}

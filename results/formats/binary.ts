@@ -1,0 +1,51 @@
+/** Reads the fields of a binary file in order. Errors name the file and the byte. */
+import { toExactValue } from './edn-numbers.ts'
+import { FormatError } from './format-error.ts'
+
+export class BinaryReader {
+  private at = 0
+  /** Where the last field began. */
+  private field = 0
+
+  constructor(
+    private readonly name: string,
+    private readonly bytes: Buffer,
+  ) {}
+
+  get left(): number {
+    return this.bytes.length - this.at
+  }
+
+  byte(what: string): number {
+    return this.bytes[this.skip(1, what)]!
+  }
+
+  flag(what: string): boolean {
+    const byte = this.byte(what)
+    if (byte > 1) throw this.error(`found ${byte}: expected 0 or 1 for ${what}`)
+    return byte === 1
+  }
+
+  /** 64 bits as Rust's bincode writes them. A string where a number would be rounded. */
+  unsignedLittleEndian(what: string): number | string {
+    return toExactValue(this.bytes.readBigUInt64LE(this.skip(8, what)))
+  }
+
+  /** 64 bits as Java writes them. A string where a number would be rounded. */
+  signedBigEndian(what: string): number | string {
+    return toExactValue(this.bytes.readBigInt64BE(this.skip(8, what)))
+  }
+
+  /** Returns the place at which the skipped bytes begin. */
+  skip(length: number, what: string): number {
+    this.field = this.at
+    if (length > this.left) throw this.error(`found the end of the file: expected ${what}`)
+    this.at += length
+    return this.field
+  }
+
+  /** An error about the last field. */
+  error(message: string): FormatError {
+    return new FormatError(`${this.name}: byte ${this.field}: ${message}`)
+  }
+}
