@@ -27,7 +27,10 @@ const events = [
   { index: 4, time: 50, type: 'info', process: 1, f: 'read', value: null, error: 'timeout' },
 ]
 
-const samples: Readonly<Record<FormatName, string>> = {
+/** The formats whose errors name a line. `sessions.test.ts` has broken files of the others. */
+type LineFormatName = Exclude<FormatName, 'dbcop' | 'dbcop-json' | 'cobra' | 'etcd-report'>
+
+const samples: Readonly<Record<LineFormatName, string>> = {
   jsonl: `${events.map((event) => JSON.stringify(event)).join('\n')}\n`,
   json: JSON.stringify(events, null, 1),
   edn: `; a history
@@ -47,6 +50,8 @@ INFO [2018-07-04 12:34:56,789] jepsen worker 0 - jepsen.util 0\t:invoke\t:cas\t[
 `,
   'porcupine-etcd': head('jepsen-etcd', 12),
   'porcupine-kv': head('kv', 8),
+  'dbcop-text': '// two sessions\n[x:=1 y==?] [x==1]!\n---\n[x==1 y:=2]\n',
+  polysi: 'w(1,1,0,0)\nr(2,0,0,0)\nr(1,1,1,1)\nw(2,5,1,-1)\n',
 }
 
 describe('deep nesting', () => {
