@@ -33,11 +33,10 @@ export const noteAssumptions = async (
     )
   }
   const other = findWeakerModel(asked, choice)
-  const lenient = other === undefined ? false : await judgedBy(other)
-  if (other !== undefined && lenient !== false) {
+  if (other !== undefined && (await judgedBy(other)) !== false) {
     const message =
       `the operations fit two models: --model ${choice.model} finds a violation ` +
-      `(${verdict.anomalies[0]?.summary}), ${describeChoice(other)} ${lenient === true ? 'finds none' : 'cannot decide'}`
+      `(${verdict.anomalies[0]?.summary}), ${describeChoice(other)} finds none`
     return {
       ...recordUnjudged(verdict.input, { code: 'ambiguous-model', message }),
       notes: verdict.notes,

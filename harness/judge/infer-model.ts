@@ -37,12 +37,6 @@ const ETCD_FS = ['range', 'txn', 'leaseGrant', 'leaseRevoke', 'compact', 'defrag
 /** The first match counts. */
 const signatures: readonly Signature[] = [
   {
-    name: 'etcd-report',
-    fs: ETCD_FS,
-    fits: (history) =>
-      allInputs(history, ETCD_FS, (value) => 'Type' in Object(value) || 'Request' in Object(value)),
-  },
-  {
     name: 'list-append',
     fs: ['txn'],
     fits: (history) => hasOnlyMicroOperations(history, ['r', 'append']),
@@ -155,6 +149,12 @@ const signatures: readonly Signature[] = [
     name: 'watch',
     fs: ['watch', 'write', 'read', 'compact', 'load'],
     fits: ({ fs }) => fs.includes('watch'),
+  },
+  {
+    name: 'etcd-report',
+    fs: ETCD_FS,
+    fits: (history) =>
+      allInputs(history, ETCD_FS, (value) => 'Type' in Object(value) || 'Request' in Object(value)),
   },
 ]
 
