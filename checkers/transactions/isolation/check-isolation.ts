@@ -25,7 +25,7 @@ import { unread } from './accesses.ts'
 import { Tally } from './anomaly-tally.ts'
 import { bytesOf, type Transactions, transactionsOf } from './columns.ts'
 import { Decider } from './decide/decider.ts'
-import { levels, NO_ORDER } from './decide/levels.ts'
+import { levels, NO_ORDER, REAL_TIME } from './decide/levels.ts'
 import { readProblem } from './decide/read-footprints.ts'
 import { describeDuplicateWrites } from './describe.ts'
 import { checked, type DataType } from './initial.ts'
@@ -118,7 +118,9 @@ class Check {
   run(search: Search): Verdict {
     try {
       this.prepare()
-      if (this.provesQuickly('strict-serializable')) this.hasJudgedReads = true
+      const { hasRealTime } = this.transactions.history
+      const strongest = hasRealTime ? 'strict-serializable' : 'strong-session-serializable'
+      if (this.provesQuickly(strongest)) this.hasJudgedReads = true
       else this.searchAll(search)
     } catch (error) {
       if (!(error instanceof OutOfLimits)) throw error
@@ -167,7 +169,8 @@ class Check {
     const first = [...levels].filter(
       ([, { given }]) => given === NO_ORDER && this.type === 'rw-register',
     )
-    for (const [name] of [...first, ...levels]) this.decide(name)
+    for (const [name, { given }] of [...first, ...levels])
+      if (given !== REAL_TIME || transactions.history.hasRealTime) this.decide(name)
     if (!isWeak) this.searchWeak()
   }
 

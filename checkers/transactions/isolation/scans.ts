@@ -101,7 +101,9 @@ class RowReader {
       // As a failed transaction it makes its keys known and has no other effect.
       return { ...event, f: 'txn', type: type[at] === INVOKE ? 'invoke' : 'fail', value }
     })
-    return { history: History.from(events), scans, initials: this.initials, strays }
+    const plain = History.from(events)
+    plain.hasRealTime = history.hasRealTime
+    return { history: plain, scans, initials: this.initials, strays }
   }
 
   private convert(position: number): unknown {

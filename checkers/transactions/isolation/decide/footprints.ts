@@ -21,6 +21,8 @@ export interface Footprints {
   /** Positions in the history. */
   readonly invoked: Int32Array
   readonly completed: Int32Array
+  /** If not, the positions of different processes are only a guess. */
+  readonly hasRealTime: boolean
 
   /** The number of keys. Version `k` is the initial version of key `k`; the written versions follow. */
   readonly keys: number
@@ -195,6 +197,7 @@ export const restrict = (
     process: pick(all.process, members),
     invoked: pick(all.invoked, members),
     completed: pick(all.completed, members),
+    hasRealTime: all.hasRealTime,
     keys: keys.size,
     originalKey: pick(all.originalKey, [...keys.keys()]),
     firstVersion,

@@ -96,6 +96,7 @@ class Reader {
       process,
       invoked,
       completed,
+      hasRealTime: transactions.history.hasRealTime,
       keys: transactions.keys,
       originalKey: this.key.subarray(0, transactions.keys),
       firstVersion,

@@ -66,7 +66,8 @@ export const searchOrder = (
     findings.steps += budget.spent
   }
   // Lists leave so little open that assumptions only cost time.
-  const strongest = footprints.rank === undefined ? REAL_TIME : level.given
+  const likely = footprints.hasRealTime ? REAL_TIME : SESSION
+  const strongest = footprints.rank === undefined && likely > level.given ? likely : level.given
   attempt(level.given, strongest, (length + 1000) * LINEAR_STEPS, false)
   if (steps === 0) return findings
   for (const given of [REAL_TIME, SESSION, NO_ORDER] as const) {
