@@ -16,7 +16,6 @@ import { classifyError } from './classify-error.ts'
 import { colours } from './cli/colours.ts'
 import { COMPLETE } from './cli/command.ts'
 import { commandsFor } from './cli/commands.ts'
-import { replaceMaelstromOptions } from './cli/maelstrom-options.ts'
 import { parsePlainArguments } from './cli/plain-arguments.ts'
 import { Interrupted } from './errors.ts'
 import { addPasswordsIn, addSecretVariables } from './secrets.ts'
@@ -64,7 +63,11 @@ const carryOut = async (
   }
   const known = argv[0] === '--version' ? [] : await commandsFor(name)
   const [command] = known.length === 1 ? known : []
-  const words = replaceMaelstromOptions(argv)
+  // `check` takes no program, and its start is the one that users wait for most often.
+  const words =
+    name === 'check'
+      ? argv
+      : (await import('./cli/maelstrom-options.ts')).replaceMaelstromOptions(argv)
   const signal = interrupts.listen(command?.interrupted)
   const plain = command && parsePlainArguments(command, words)
   if (command && plain) return command.run(plain, signal)
