@@ -94,9 +94,14 @@ export interface Context extends InitialValues {
   readonly model?: string
 }
 
+/** At these levels, and by default, no read may see a write that begins later. */
+const withRealTime = ['strict-serializable', 'strong-snapshot-isolation']
+
 /** A workload may add a word to the name of a checker that it uses twice: `broadcast fifo`. */
-const findRule = (name: string, { model }: Context): Rule | undefined =>
-  rules.get(model === 'list-append' || model === 'rw-register' ? model : name.split(' ')[0]!)
+const findRule = (name: string, { model }: Context): Rule | undefined => {
+  if (model !== 'list-append' && model !== 'rw-register') return rules.get(name.split(' ')[0]!)
+  return name === model || withRealTime.includes(name) ? 'all' : rules.get(model)
+}
 
 /**
  * The checkers that can find settled anomalies, changed to report only those. They are never valid, and expect a history

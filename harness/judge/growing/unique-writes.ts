@@ -2,6 +2,9 @@
  * Serializability and sequential consistency ignore real time, so a write that has not begun yet could explain any read.
  * A proof at such a level is settled only if each of its reads has its one writer already. A history in which no
  * value was written twice so far is assumed to go on like that.
+ *
+ * A later delete could explain a read of nothing, and a later write of the initial value a read of that. The workloads of
+ * schism do neither to a register, but the history of another tool may.
  */
 import type { InitialValues } from '../../../checkers/core/checker.ts'
 import type { History, HistoryEvent } from '../../../checkers/core/history/history.ts'
@@ -16,17 +19,22 @@ interface Access {
 export const knowsAllWriters = (
   history: History,
   proof: readonly number[],
-  { initial, initials }: InitialValues,
+  { initial, initials, model }: InitialValues & { readonly model?: string },
 ): boolean => {
   const written = findWrittenValues(history)
   if (written === undefined) return false
-  const isKnown = ({ key, value }: Access): boolean =>
-    value == null ||
-    written.has(nameValue(key, value)) ||
-    nameValue(key, value) === nameValue(key, initials?.[String(key)] ?? initial)
+  const mayBeReset = model !== undefined && model !== 'list-append'
+  const isInitial = ({ key, value }: Access): boolean =>
+    value == null || nameValue(key, value) === nameValue(key, initials?.[String(key)] ?? initial)
+  const isKnown = (access: Access): boolean =>
+    access.isWrite ||
+    (isInitial(access) ? !mayBeReset : written.has(nameValue(access.key, access.value)))
   const inProof = new Set(proof)
   for (const { invoke, completion } of history.operations())
-    if (inProof.has(invoke.index) && !listAccesses(completion ?? invoke)?.every(isKnown))
+    if (
+      inProof.has(invoke.index) &&
+      !listAccesses(completion ?? invoke, !mayBeReset)?.every(isKnown)
+    )
       return false
   return true
 }
@@ -50,11 +58,14 @@ const findWrittenValues = (history: History): ReadonlySet<string> | undefined =>
 }
 
 /** Undefined for an operation of another kind. */
-const listAccesses = ({ f, key, value }: HistoryEvent): readonly Access[] | undefined => {
+const listAccesses = (
+  { f, key, value }: HistoryEvent,
+  readsLists = false,
+): readonly Access[] | undefined => {
   if (Array.isArray(value) && value.every(isMicroOperation))
     return value.flatMap(([name, own, item]) => {
       const isWrite = name !== 'r' && name !== 'read'
-      const values = !isWrite && Array.isArray(item) ? item : [item]
+      const values = readsLists && !isWrite && Array.isArray(item) ? item : [item]
       return values.map((one) => ({ isWrite, key: own, value: one }))
     })
   if (f === 'read' || f === 'write') return [{ isWrite: f === 'write', key, value }]
