@@ -41,7 +41,7 @@ const advice: AdviceTable = {
     'time (--operation-timeout).',
   'fault-without-effect': NO_EFFECT,
   'duplicate-writes':
-    'Write every value only once (--option values=unique), so that each read identifies its write.',
+    'Write every value only once (in a test: --option values=unique), so that each read identifies its write.',
   'incomplete-run': 'Run the test again, and let it end.',
   'not-recovered':
     'Look at the errors below and at the logs of the nodes. If the system is only slow to recover, give it more ' +

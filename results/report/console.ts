@@ -139,14 +139,16 @@ const proofLines = (found: Proof): readonly string[] => {
   const { anomaly, operations, total, digits, hasRealTime } = found
   const some = total > operations.length ? `${operations.length} of the ${count(total)}` : 'the'
   const by = `${line(anomaly.type, 60)}, found by ${line(anomaly.checker, 60)}`
-  const cells = (operation: (typeof operations)[number]): readonly string[] => {
-    const all = operationCells(operation, digits)
-    return hasRealTime ? all : [String(operation.index), ...all.slice(1, -1)]
-  }
-  const heads = hasRealTime ? operationHeads : ['operation', ...operationHeads.slice(1, -1)]
+  // A proof in steps names its operations by their numbers.
+  const hasNumbers = !hasRealTime || anomaly.summary.includes('T1 is operation')
+  const row = (number: string, cells: readonly string[]): readonly string[] => [
+    ...(hasNumbers ? [number] : []),
+    ...(hasRealTime ? cells : cells.slice(1, -1)),
+  ]
+  const rows = operations.map((one) => row(String(one.index), operationCells(one, digits)))
   return [
     ...wrap(`${some} operations that prove it (${by})`, WIDTH),
-    ...textTable(heads, operations.map(cells), { width: WIDTH }),
+    ...textTable(row('operation', operationHeads), rows, { width: WIDTH }),
     ...reasoningLines(anomaly.reasoning ?? []),
   ]
 }

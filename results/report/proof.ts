@@ -120,14 +120,16 @@ const valueText = (value: unknown, width: number): string => {
     return shown(value, width)
   const each = Math.max(12, Math.floor(width / value.length))
   const steps = value.map(([f, key, argument]) => {
-    const target = `${line(f, 12)} ${line(String(key), 24)}`
-    return argument === null ? target : `${target} ${shown(argument, each)}`
+    const target = `${line(f, 12)} ${typeof key === 'object' ? shown(key, 24) : line(String(key), 24)}`
+    if (f === 'w' && argument === null) return `${target} nil`
+    return argument == null ? target : `${target} ${shown(argument, each)}`
   })
   return line(steps.join(' · '), width)
 }
 
-const isMicroOperation = (step: unknown): step is [string, string | number, unknown] =>
+/** Also Elle's `["delete", key]` and `["rp", predicate, rows]`. */
+const isMicroOperation = (step: unknown): step is [string, unknown, unknown] =>
   Array.isArray(step) &&
-  step.length === 3 &&
+  step.length === (step[0] === 'delete' ? 2 : 3) &&
   typeof step[0] === 'string' &&
-  (typeof step[1] === 'string' || typeof step[1] === 'number')
+  (step[0] === 'rp' || typeof step[1] === 'string' || typeof step[1] === 'number')
