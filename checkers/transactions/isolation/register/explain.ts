@@ -33,20 +33,24 @@ const seen = (order: Order, { from, to }: Step): Reason | undefined => {
 const earlier = (order: Order, { from, to, relation }: Step): Reason | undefined => {
   const { versions } = order
   const { key } = versions.transactions
-  for (const first of shownBy(order, from, relation === RW))
-    for (const second of shownBy(order, to, false)) {
-      if (key[first] !== key[second]) continue
-      const [before, after] = [versions.version[first]!, versions.version[second]!]
-      const source = before === after ? undefined : sourceOf(order, before, after)
-      if (source === undefined) continue
-      const did = relation === RW ? 'read' : 'wrote'
-      const [old, later] = [assignment(order, before), valueName(order, after)]
-      return {
-        witnesses: source.witnesses,
-        why: (one, other) =>
-          `${one} ${did} ${old}, and ${other} wrote ${later}, which came later: ${source.words}`,
-      }
+  const writes = new Map([...shownBy(order, to, false)].map((at) => [key[at]!, at]))
+  for (const first of shownBy(order, from, relation === RW)) {
+    const second = writes.get(key[first]!)
+    if (second === undefined) continue
+    const [before, after] = [versions.version[first]!, versions.version[second]!]
+    const source = before === after ? undefined : sourceOf(order, before, after)
+    if (source === undefined) continue
+    const did = relation === RW ? 'read' : 'wrote'
+    const [old, later] = [assignment(order, before), valueName(order, after)]
+    const isInitial = before >= versions.transactions.owner.length
+    return {
+      witnesses: source.witnesses,
+      why: (one, other) =>
+        isInitial
+          ? `${one} read the initial ${old}, which ${other} overwrote with ${later}`
+          : `${one} ${did} ${old}, and ${other} wrote ${later}, which came later: ${source.words}`,
     }
+  }
   return undefined
 }
 
@@ -60,8 +64,7 @@ const sourceOf = (order: Order, before: number, after: number): Source | undefin
   const { versions, shown, pairs, zones, timed } = order
   const { transactions, version } = versions
   const key = keyOfVersion(versions, before)
-  if (before >= transactions.owner.length)
-    return { words: 'everything comes after the initial state', witnesses: [] }
+  if (before >= transactions.owner.length) return { words: '', witnesses: [] }
   const [old, later] = [valueName(order, before), valueName(order, after)]
   for (const read of shownBy(order, transactions.owner[after]!, true))
     if (version[read] === before && shown.update[read] === after && isPair(pairs, before, after)) {

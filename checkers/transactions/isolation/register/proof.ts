@@ -15,23 +15,21 @@ export const provesWrite = (
   { from, to, relation }: Step,
   witnesses: readonly number[],
 ): boolean => {
-  const keys = touched(transactions, from).filter((key) => touched(transactions, to).includes(key))
-  return keys.some((key) => {
-    const [first, second] = [shows(transactions, from, key), shows(transactions, to, key)]
+  const all = new Map([from, to, ...witnesses].map((one) => [one, listShown(transactions, one)]))
+  return [...all.get(from)!].some(([key, first]) => {
+    const second = all.get(to)!.get(key)
+    if (second === undefined) return false
     if (relation === WR) return first.wrote !== undefined && first.wrote === second.read
     const before = relation === RW ? first.read : first.wrote
     const after = second.wrote
     if (before === undefined || after === undefined || before === after) return false
     if (before === transactions.beginning.initial[key]) return relation === RW
     if (chosen.includes('wfr-keys') && second.read === before) return true
-    const all = [...new Set([from, to, ...witnesses])]
-    return all.some((one) =>
-      all.some(
-        (other) =>
-          left(transactions, one, key) === before &&
-          found(transactions, other, key) === after &&
-          isBefore(transactions, chosen, one, other),
-      ),
+    const shown = [...all].map(([one, keys]) => ({ one, ...keys.get(key) }))
+    const leavers = shown.filter(({ read, wrote }) => (wrote ?? read) === before)
+    const finders = shown.filter(({ read, wrote }) => (read ?? wrote) === after)
+    return leavers.some(({ one }) =>
+      finders.some(({ one: other }) => isBefore(transactions, chosen, one, other)),
     )
   })
 }
@@ -47,34 +45,23 @@ const isBefore = (
   (chosen.includes('linearizable-keys') ||
     (chosen.includes('sequential-keys') && process[one] === process[other]))
 
-const touched = ({ first, end, key }: Transactions, one: number): number[] => [
-  ...new Set(key.subarray(first[one]!, end[one]!)),
-]
-
 /** The codes of what a transaction shows of a register: what it read before it wrote, and what it wrote last. */
-const shows = (
+interface Shown {
+  readonly read?: number
+  readonly wrote?: number
+}
+
+/** By register. */
+const listShown = (
   { first, end, kind, key, value, outcome }: Transactions,
   one: number,
-  register: number,
-): { readonly read: number | undefined; readonly wrote: number | undefined } => {
-  if (outcome[one] === FAIL) return { read: undefined, wrote: undefined }
-  const steps: number[] = []
-  for (let at = first[one]!; at < end[one]!; at++) if (key[at] === register) steps.push(at)
-  const [begin] = steps
-  const last = steps.findLast((at) => kind[at] !== READ)
-  const reads = begin !== undefined && kind[begin] === READ && outcome[one] === OK
-  return {
-    read: reads ? value[begin] : undefined,
-    wrote: last === undefined ? undefined : value[last],
+): ReadonlyMap<number, Shown> => {
+  const shown = new Map<number, Shown>()
+  if (outcome[one] === FAIL) return shown
+  for (let at = first[one]!; at < end[one]!; at++) {
+    const known = shown.get(key[at]!)
+    if (kind[at] !== READ) shown.set(key[at]!, { ...known, wrote: value[at]! })
+    else if (known === undefined && outcome[one] === OK) shown.set(key[at]!, { read: value[at]! })
   }
-}
-
-const left = (transactions: Transactions, one: number, key: number): number | undefined => {
-  const { read, wrote } = shows(transactions, one, key)
-  return wrote ?? read
-}
-
-const found = (transactions: Transactions, one: number, key: number): number | undefined => {
-  const { read, wrote } = shows(transactions, one, key)
-  return read ?? wrote
+  return shown
 }
