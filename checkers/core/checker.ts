@@ -144,7 +144,7 @@ export interface CheckerPlugin {
     readonly levels: readonly string[]
     /** From what it may infer the order of the versions of a key (`--version-order`). */
     readonly sources: readonly string[]
-    /** The types of anomalies that it knows (`--tolerate`). */
+    /** The types of anomalies that it knows (`--tolerate`), without `-process` and `-realtime`. */
     readonly anomalies: readonly string[]
     /**
      * The checker at a level, by one of its names, with some of the sources; undefined when it is none.

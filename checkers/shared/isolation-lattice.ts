@@ -193,11 +193,6 @@ export const impossible = (types: Iterable<string>): ReadonlySet<string> => {
   )
 }
 
-/** Every type of anomaly that a level forbids. */
-export const anomalyTypes: readonly string[] = [
-  ...new Set([...Object.values(forbidden).flat(), ...Object.keys(general)]),
-]
-
 /** Levels whose own phenomenon (Adya 1999) no checker searches for. They hold where a stronger level does. */
 export const unsearched: ReadonlyMap<string, string> = new Map([
   ['monotonic-view', 'G-monotonic'],

@@ -141,7 +141,9 @@ const selectIsolationCheckers = async (
         ? `--version-order: not needed, because the reads of ${name} contain the version order`
         : `unknown version order ${JSON.stringify(wrong)}${suggestion(wrong, isolation.sources)}`,
     )
-  const unknown = tolerate?.find((type) => !isolation.anomalies.includes(type))
+  const unknown = tolerate?.find(
+    (type) => !isolation.anomalies.includes(type.replace(/-(process|realtime)$/, '')),
+  )
   if (unknown !== undefined)
     throw new OptionError(
       `--tolerate: unknown anomaly ${JSON.stringify(unknown)}${suggestion(unknown, isolation.anomalies)}`,

@@ -7,6 +7,9 @@ export class Tally {
   readonly anomalies: Anomaly[] = []
   private readonly counts = new Map<string, number>()
 
+  /** @param shown how many anomalies of each type it describes */
+  constructor(private readonly shown = SHOWN) {}
+
   add(type: string, tell: () => Omit<Anomaly, 'type'>): void {
     if (this.wants(type)) this.anomalies.push({ type, ...tell() })
     this.counts.set(type, this.of(type) + 1)
@@ -14,7 +17,7 @@ export class Tally {
 
   /** Whether the next anomaly of a type will be described. */
   wants(type: string): boolean {
-    return this.of(type) < SHOWN
+    return this.of(type) < this.shown
   }
 
   of(type: string): number {

@@ -12,7 +12,7 @@ import type { Checker, CheckerPlugin, IsolationChoice, Verdict } from '../../cor
 import type { History } from '../../core/history/history.ts'
 import { type Doubt, defineChecker, makeVerdict } from '../../shared/define-checker.ts'
 import {
-  anomalyTypes,
+  forbids,
   impossible,
   isolationLevels,
   levelNamed,
@@ -30,6 +30,7 @@ import { readProblem } from './decide/read-footprints.ts'
 import { describeDuplicateWrites } from './describe.ts'
 import { checked, type DataType } from './initial.ts'
 import { readRows, type Scan } from './scans.ts'
+import { checkTolerating, tolerable } from './tolerate.ts'
 import { findWeak, weakLevels } from './weak/find.ts'
 import { Writers } from './writers.ts'
 
@@ -44,9 +45,6 @@ export interface Search {
 /** The levels that the search for wrong reads and cycles decides, if values are unique. */
 const CYCLE_LEVELS = ['strong-read-committed', 'cursor-stability']
 
-/** A search ignores the reads that show these anomalies. So where the user tolerates them, it still proves the level. */
-const WRONG_READS = ['G1a', 'G1b', 'garbage-read', 'future-read', 'internal']
-
 /** The steps that the levels share which nobody asked for: for each micro-operation, and at least. About a second. */
 const SPARE_STEPS = 2000
 const LEAST_SPARE_STEPS = 60_000_000
@@ -58,9 +56,16 @@ export const isolation = (
   level: string,
   choice: IsolationChoice,
 ): Checker =>
-  defineChecker(type, (history, meter) =>
-    new Check(history, type, level, choice, meter).run(search),
-  )
+  defineChecker(type, (whole, meter) => {
+    const check = (history: History, placesHistory: boolean): Verdict => {
+      meter.bytes = 0
+      return new Check(history, type, level, choice, meter).run(search, placesHistory)
+    }
+    const { tolerate } = choice
+    return tolerate === undefined
+      ? check(whole, true)
+      : checkTolerating(whole, level, tolerate, check)
+  })
 
 /** How a plug-in offers its levels. @param sources from what it may infer the order of versions */
 export const isolationAt = <S extends string>(
@@ -70,7 +75,7 @@ export const isolationAt = <S extends string>(
 ): NonNullable<CheckerPlugin['isolation']> => ({
   levels: isolationLevels,
   sources,
-  anomalies: anomalyTypes,
+  anomalies: tolerable,
   at: (name, chosen, choice = {}) => {
     const level = levelNamed(name)
     const known = sources.filter((source) => chosen.includes(source))
@@ -82,7 +87,7 @@ class Check {
   private readonly transactions: Transactions
   private readonly scans: readonly Scan[]
   /** What the three searches have found, the most precise first. */
-  private readonly cycles = new Tally()
+  private readonly cycles: Tally
   private readonly weak = new Tally()
   private readonly orders = new Tally()
   /** The levels whose anomalies the searches 2 and 3 have looked for to the end. */
@@ -93,16 +98,21 @@ class Check {
   /** Why the limits ended the check. */
   private ended: string | undefined
   private hasJudgedReads = false
+  /** The user has chosen sources for the order of versions, which cannot be applied to every read. */
+  private lacksVersions = false
   private spareSteps: number
 
   constructor(
     history: History,
     private readonly type: DataType,
     private readonly asked: string,
-    private readonly choice: IsolationChoice,
+    choice: IsolationChoice,
     private readonly meter: Meter,
   ) {
-    const rows = type === 'rw-register' ? readRows(history) : undefined
+    // Each tolerated anomaly that is not described costs another round.
+    this.cycles = new Tally(choice.tolerate && Number.POSITIVE_INFINITY)
+    const rows =
+      type === 'rw-register' ? readRows(history, Object.keys(choice.initials ?? {})) : undefined
     const initials =
       rows?.initials === undefined
         ? choice
@@ -112,21 +122,27 @@ class Check {
     for (const { index, summary } of rows?.strays ?? [])
       this.cycles.add('garbage-read', () => ({ summary, ops: [index] }))
     this.spareSteps = Math.max(LEAST_SPARE_STEPS, this.transactions.owner.length * SPARE_STEPS)
-    meter.hold(bytesOf(this.transactions))
+    meter.bytes += bytesOf(this.transactions)
   }
 
-  run(search: Search): Verdict {
+  /** @param placesHistory whether to decide the other levels as well */
+  run(search: Search, placesHistory: boolean): Verdict {
     try {
+      // Scans are costly to prepare, and a wrong read should not wait for that.
+      if (this.scans.length > 0) this.findCycles(search)
       this.prepare()
       const { hasRealTime } = this.transactions.history
       const strongest = hasRealTime ? 'strict-serializable' : 'strong-session-serializable'
       if (this.provesQuickly(strongest)) this.hasJudgedReads = true
-      else this.searchAll(search)
+      else {
+        this.decideAsked(search)
+        if (placesHistory) this.decideOthers()
+      }
     } catch (error) {
       if (!(error instanceof OutOfLimits)) throw error
       this.ended = error.message
     }
-    this.report()
+    this.decider?.report(this.types(), this.orders)
     return this.conclude()
   }
 
@@ -149,29 +165,36 @@ class Check {
   private provesQuickly(level: string): boolean {
     const { decider } = this
     decider?.decide(level, 0)
-    return decider?.proven.has(level) === true && decider.problem.ignored.size === 0
+    return decider?.proven.has(level) === true
   }
 
-  private searchAll(search: Search): void {
-    const { transactions, meter, asked } = this
-    const held = meter.bytes
+  private findCycles(search: Search): void {
+    const held = this.meter.bytes
+    search.find(this.transactions, this.cycles, this.meter)
+    this.meter.bytes = held
+  }
+
+  private decideAsked(search: Search): void {
+    const { asked } = this
     const isReplayed = weakerThan(asked).has('snapshot-isolation')
     if (search.knowsVersions || !isReplayed || !this.provesQuickly(asked)) {
-      search.find(transactions, this.cycles, meter)
-      meter.bytes = held
+      if (this.scans.length === 0) this.findCycles(search)
       this.addSearched(CYCLE_LEVELS)
+      this.lacksVersions = search.knowsVersions && this.blindSpot !== undefined
     }
     this.hasJudgedReads = true
-    const isWeak = weakLevels.has(asked)
-    if (isWeak) this.searchWeak()
+    if (weakLevels.has(asked)) this.searchWeak()
     this.decide(asked)
+  }
+
+  private decideOthers(): void {
     // For registers, the search without a given order decides the levels with one as well.
     const first = [...levels].filter(
       ([, { given }]) => given === NO_ORDER && this.type === 'rw-register',
     )
     for (const [name, { given }] of [...first, ...levels])
-      if (given !== REAL_TIME || transactions.history.hasRealTime) this.decide(name)
-    if (!isWeak) this.searchWeak()
+      if (given !== REAL_TIME || this.transactions.history.hasRealTime) this.decide(name)
+    if (!weakLevels.has(this.asked)) this.searchWeak()
   }
 
   private searchWeak(): void {
@@ -185,51 +208,16 @@ class Check {
   }
 
   private decide(name: string): void {
-    const { decider, asked, choice } = this
-    if (decider === undefined || this.searched.has(name) || this.broken().has(name)) return
-    // The name of an anomaly tells whether it is tolerated.
-    if (choice.tolerate !== undefined) this.report()
-    const isViolated =
-      impossible(this.types().filter((type) => !this.isTolerated(type))).has(asked) ||
-      (choice.tolerate === undefined && decider.isRefuted(asked))
-    const isNeeded = !isViolated && this.required().includes(name)
+    const { decider, asked } = this
+    const broken = impossible(this.types())
+    if (decider === undefined || this.searched.has(name) || broken.has(name)) return
     const before = decider.steps
-    decider.decide(name, isNeeded ? Number.POSITIVE_INFINITY : this.spareSteps)
-    if (!isNeeded) this.spareSteps = Math.max(0, this.spareSteps - (decider.steps - before))
-  }
-
-  private report(): void {
-    const known = this.types().filter((type) => !this.isIgnored(type))
-    this.decider?.report(known, this.orders)
+    decider.decide(name, name === asked ? Number.POSITIVE_INFINITY : this.spareSteps)
+    if (name !== asked) this.spareSteps = Math.max(0, this.spareSteps - (decider.steps - before))
   }
 
   private types(): readonly string[] {
     return [this.cycles, this.weak, this.orders].flatMap(({ found }) => [...found.keys()])
-  }
-
-  /** A name also covers the variants that need the order of processes or real time. */
-  private isTolerated(type: string): boolean {
-    const general = [
-      type,
-      type.replace('-realtime', '-process'),
-      type.replace(/-(process|realtime)$/, ''),
-    ]
-    return this.choice.tolerate?.some((name) => general.includes(name)) ?? false
-  }
-
-  private isIgnored(type: string): boolean {
-    return WRONG_READS.includes(type) && this.isTolerated(type)
-  }
-
-  private broken(): ReadonlySet<string> {
-    return impossible(this.types().filter((type) => !this.isIgnored(type)))
-  }
-
-  /** What must be proven: the level, or, if a tolerated anomaly breaks it, every weaker level that still can hold. */
-  private required(): readonly string[] {
-    const broken = this.broken()
-    if (!broken.has(this.asked)) return [this.asked]
-    return [...weakerThan(this.asked)].filter((name) => !broken.has(name) && !unsearched.has(name))
   }
 
   private isProven(name: string): boolean {
@@ -255,21 +243,12 @@ class Check {
       ...(undecided.length === 0 ? {} : { undecided: words(undecided) }),
     }
     const against = tallies
-      .map(({ anomalies }) =>
-        anomalies.filter(({ type }) => impossible([type]).has(asked) && !this.isTolerated(type)),
-      )
+      .map(({ anomalies }) => anomalies.filter(({ type }) => forbids(asked, type)))
       .find((anomalies) => anomalies.length > 0)
-    const open = this.required().find((name) => !this.isProven(name))
-    const doubt = open === undefined ? undefined : this.describeDoubt(open)
+    const doubt =
+      this.isProven(asked) && !this.lacksVersions ? undefined : this.describeDoubt(asked)
     const vacuous = this.scans.length === 0 ? unread(transactions) : undefined
-    const notes = [...found]
-      .filter(([type]) => this.isTolerated(type))
-      .map(
-        ([type, count]) =>
-          `${type} is tolerated, and was found ${count === 1 ? 'once' : `${count} times`}`,
-      )
-    const verdict = makeVerdict(against ?? [], [doubt], stats, vacuous)
-    return notes.length === 0 ? verdict : { ...verdict, notes }
+    return makeVerdict(against ?? [], [doubt], stats, vacuous)
   }
 
   private describeDoubt(level: string): Doubt {
@@ -277,8 +256,10 @@ class Check {
     if (ended !== undefined) return ended
     if (unsearched.has(level))
       return `${unsearched.get(level)}, which breaks ${level}, is not searched for, and every stronger level is broken`
+    if (this.cycles.of('internal') > 0 && levels.has(level))
+      return `a read contradicts its own transaction (internal), which the definition of ${level} does not cover`
     if (blindSpot === undefined) return `no order that proves ${level} explains all reads`
-    if (decider === undefined) return blindSpot
+    if (decider === undefined || this.lacksVersions) return blindSpot
     const more = `without that, ${level} is proven only where a stronger level holds`
     return typeof blindSpot === 'string'
       ? `${blindSpot}; ${more}`

@@ -18,7 +18,7 @@ type Step = readonly [f: string, key: string, value: unknown]
 
 /** The levels that do not hold, and how often each anomaly was found. */
 const standingOf = (type: DataType, events: readonly EventInput[]) => {
-  const { stats = {} } = checkers[type]('all')(History.from(events), unlimited)
+  const { stats = {} } = checkers[type]('strict-serializable')(History.from(events), unlimited)
   const { not, alsoNot, strongest, ...rest } = stats
   const told = new Set(`${not}, ${alsoNot}`.split(', '))
   const broken = new Set(isolationLevels.filter((level) => told.has(level)))

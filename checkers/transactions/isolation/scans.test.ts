@@ -76,6 +76,16 @@ test('repeatable read allows a phantom, but no read of a delete that was not com
   expect(check('repeatable-read', { x: 0, y: 0 }, ...dirty).valid).toBe(false)
 })
 
+test('a scan must return an initial row that no operation names', () => {
+  const value = [all({})]
+  const history = History.from(
+    (['invoke', 'ok'] as const).map((type) => ({ type, process: 0, f: 'txn', value })),
+  )
+  expect(rwRegister('serializable', [], { initials: { x: 1 } })(history, unlimited).valid).toBe(
+    false,
+  )
+})
+
 test('an unknown predicate is not judged', () => {
   expect(check('serializable', {}, [['rp', ['<', 3], {}]])).toMatchObject({
     valid: 'unknown',

@@ -49,10 +49,14 @@ export const hasRowOperations = ({ fs, length, columns: { value, process } }: Hi
   return false
 }
 
-/** O(micro-operations + rows) @throws NotInModel */
-export const readRows = (history: History): Rows =>
+/**
+ * O(micro-operations + rows)
+ * @param initialKeys rows that exist from the start, even if no operation names them
+ * @throws NotInModel
+ */
+export const readRows = (history: History, initialKeys: readonly string[]): Rows =>
   hasRowOperations(history)
-    ? new RowReader(history).read()
+    ? new RowReader(history).read(initialKeys)
     : { history, scans: [], initials: undefined, strays: [] }
 
 const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -88,7 +92,7 @@ class RowReader {
 
   constructor(private readonly history: History) {}
 
-  read(): Rows {
+  read(initialKeys: readonly string[]): Rows {
     const { history, scans, strays } = this
     const { type, process, partner } = history.columns
     const converted = new Map<number, unknown>()
@@ -102,6 +106,7 @@ class RowReader {
       return { ...event, f: 'txn', type: type[at] === INVOKE ? 'invoke' : 'fail', value }
     })
     const plain = History.from(events)
+    plain.columns.value.transactions.push(initialKeys.map((key) => ['r', key, null]))
     plain.hasRealTime = history.hasRealTime
     return { history: plain, scans, initials: this.initials, strays }
   }

@@ -5,6 +5,7 @@
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { pluralize } from '../../../shared/format.ts'
 import { PASS, PROCESS, REALTIME, RW, WR, WW } from '../../../shared/relations.ts'
+import { NULL_CODE } from '../columns.ts'
 import { formatKey, formatRead, formatValue } from '../describe.ts'
 import { NEVER, type Part, precedes, rangeOf } from './footprints.ts'
 import { type Level, Moments, SESSION } from './levels.ts'
@@ -133,7 +134,7 @@ export class Constraints {
         from: numbers.begin(reader),
         to: numbers.commit(overwriter),
         relation: RW,
-        why: `${saw} and had not seen ${wrote}`,
+        why: `${saw}, and ${name(overwriter)} later ${wrote}`,
         assumed: `${name(overwriter)} wrote ${key} after ${name(reader)} had read it`,
         isNoEdge: this.level.view === 'parallel',
       }
@@ -142,7 +143,7 @@ export class Constraints {
         from: numbers.commit(overwriter),
         to: numbers.commit(writer),
         relation: WW,
-        why: `${saw} although it had seen ${wrote}`,
+        why: `${saw}, although ${name(overwriter)} ${wrote} before that read`,
         assumed: `${name(overwriter)} wrote ${key} before ${name(writer)} did`,
       }
       const question = `${saw}, so ${name(overwriter)} did not write ${key} between them`
@@ -198,9 +199,10 @@ export class Constraints {
 
   private describeWrite(version: number): string {
     const { transactions, type } = this.problem
-    const value = formatValue(transactions, transactions.value[this.part.writtenAt[version]!]!)
+    const code = transactions.value[this.part.writtenAt[version]!]!
+    if (code === NULL_CODE) return `deleted ${this.formatKey(version)}`
     const verb = type === 'list-append' ? 'appended' : 'wrote'
-    return `${this.nameVersion(version)}, which ${verb} ${value} to ${this.formatKey(version)}`
+    return `${verb} ${formatValue(transactions, code)} to ${this.formatKey(version)}`
   }
 }
 

@@ -110,7 +110,7 @@ describe('short histories', () => {
       const name = names[seed % names.length]!
       const history = smallHistory(seed, { transactions: 3, faults: 0, clients: 2, keys: 2 })
       if ([...history.operations()].some(({ outcome }) => outcome !== 'ok')) continue
-      const problem = { ...problemOf(history), ignored: new Set<number>() }
+      const problem = problemOf(history)
       const isAccepted = all.some((events) => replays(problem, levels.get(name)!, events, meter))
       expect([seed, isAccepted]).toEqual([seed, hasRun(history, name)])
     }
@@ -178,12 +178,33 @@ test('a proof says what each step follows from', () => {
     type: 'G2-item',
     reasoning: [
       '(1) T1 < T3: T3 read y = 1 from T1.',
-      '(2) T2 < T3: T2 read x = 1 from T1 and had not seen T3, which wrote 2 to x, by (1).',
-      '(3) T2 < T1: T3 read y = 1 from T1 although it had seen T2, which wrote 2 to y, by (2).',
+      '(2) T2 < T3: T2 read x = 1 from T1, and T3 later wrote 2 to x, by (1).',
+      '(3) T2 < T1: T3 read y = 1 from T1, although T2 wrote 2 to y before that read, by (2).',
       '(4) T1 < T2: T2 read x = 1 from T1.',
       '(3), (4) form a cycle: a contradiction.',
     ],
   })
+})
+
+test('thousands of reads of the initial state need no search against thousands of later writes', () => {
+  const events = seeds(6000).flatMap((process) => {
+    const value = [process < 3000 ? ['append', 'x', process] : ['r', 'x', []]]
+    return (['invoke', 'ok'] as const).map((type) => ({ type, process, f: 'txn', value }))
+  })
+  let polls = 0
+  const exceeded = () => (++polls > 300 ? 'out of time' : undefined)
+  expect(listAppend('serializable')(History.from(events), { exceeded }).valid).toBe(true)
+})
+
+test.each([
+  ['a read that misses its own write', rwRegister('repeatable-read'), ['wx1rx']],
+  [
+    'a repeated value',
+    rwRegister('serializable', ['linearizable-keys']),
+    ['wx1', 'wx2', 'rx1', 'wx2'],
+  ],
+])('%s that no search can judge is unknown', (_, check, texts) => {
+  expect(check(historiesOf('rw-register').oneByOne(...texts), unlimited).valid).toBe('unknown')
 })
 
 test('two appends that nobody read must not overlap under snapshot isolation', () => {
@@ -199,16 +220,21 @@ describe('a tolerated anomaly', () => {
   const writeSkew = ['rxwy1', 'rywx1']
   const readSkew = ['wa1wb1', 'ra1rb']
 
-  test('is no violation, and is noted', () => {
-    expect(check(['G2-item'], ...writeSkew)).toMatchObject({
+  test('is no violation, and a note says what holds instead', () => {
+    expect(check(['G2'], ...writeSkew)).toMatchObject({
       valid: true,
-      notes: ['G2-item is tolerated, and was found once'],
+      notes: [expect.stringMatching(/serializable itself does not hold.* keeps strong-snapshot/)],
     })
+    expect(check(['lost-update'], 'rxwx1', 'rxwx2').valid).toBe(true)
+    expect(check(['G-single-item'], ...readSkew).valid).toBe(true)
     expect(check(['internal'], 'wx1rx').valid).toBe(true)
   })
 
   test('hides no other one', () => {
     expect(check(['G2-item'], ...writeSkew, ...readSkew).valid).toBe(false)
+    expect(check(['G-single-item'], ...readSkew, 'wx1wy1', 'rx1wy2', 'ry1wx2')).toMatchObject({
+      anomalies: [{ type: 'G2-item' }],
+    })
     expect(check(['internal'], 'wz1rz', ...writeSkew).valid).toBe(false)
     const planted = historyOf({
       seed: 1,

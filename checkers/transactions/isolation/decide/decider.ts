@@ -49,6 +49,8 @@ export class Decider {
       for (const [given, core] of findings.cores) this.addRefutation({ ...level, given }, core)
     }
     if (findings.order === undefined) return
+    // Only read committed allows a read that contradicts its own transaction.
+    if (this.problem.ignored.size > 0 && level.view !== 'committed') return
     const found = { ...level, given: findings.order.given }
     if (!this.verifies(found, findings.order.moments)) return
     for (const [other, one] of levels) {

@@ -57,8 +57,10 @@ class Writer {
     )
     for (const [at, { assumption, proof: rest }] of proof.cases.entries()) {
       const inner = [...path, at + 1]
+      const order =
+        assumption.from === assumption.to ? '' : `, so ${this.describeOrder(assumption)}`
       this.lines.push(`${indent}Case ${inner.join('.')}:`)
-      this.lines.push(`${indent}  (${++this.steps}) Suppose that ${assumption.why}.`)
+      this.lines.push(`${indent}  (${++this.steps}) Suppose that ${assumption.why}${order}.`)
       this.write(rest, inner, new Map([...numbers, [assumption, this.steps]]))
     }
   }

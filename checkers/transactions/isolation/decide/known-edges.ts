@@ -1,5 +1,6 @@
 /** The graph with which a search starts: what is certain about the order of the moments. O(reads + writes + events) */
 import { NONE } from '../../../core/history/typed-arrays.ts'
+import { appendTo } from '../../../core/maps.ts'
 import { bucketSort, sortedIndices } from '../../../shared/sorting.ts'
 import type { Budget } from './budget.ts'
 import { type Footprints, NEVER } from './footprints.ts'
@@ -7,7 +8,7 @@ import { type Given, Moments, REAL_TIME, readsLatest, SESSION, type View } from 
 import { KNOWN, OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
 
 export interface Start {
-  /** Its nodes are the moments, and behind them points in time. It is not sorted yet. */
+  /** Its nodes are the moments, then points in time, then hubs between many readers and writers. It is not sorted yet. */
   readonly graph: OrderedGraph
   /** All nodes, in the order in which the database has probably worked. */
   readonly preferred: Int32Array
@@ -24,7 +25,9 @@ export const buildGraph = (
   const events = sortEvents(footprints)
   const points = given === REAL_TIME ? countPoints(events) : 0
   const edges = size * 4 + points + source.length * 2 + (rank === undefined ? 0 : writer.length)
-  const graph = new OrderedGraph(moments.begin(size) + points, edges, budget)
+  const firstHub = moments.begin(size) + points
+  const crowded = readsLatest(view) ? findCrowdedVersions(footprints) : []
+  const graph = new OrderedGraph(firstHub + crowded.length, edges, budget)
   const preferred = addEvents(graph, events, moments, footprints, given === REAL_TIME)
   if (given >= SESSION) addSessions(graph, footprints, moments)
   const next =
@@ -32,7 +35,45 @@ export const buildGraph = (
       ? findUpdates(footprints, view)
       : addVersionOrder(graph, footprints, rank, view)
   addReads(graph, footprints, view, next)
+  for (const [at, { readers, writers }] of crowded.entries()) {
+    const hub = firstHub + at
+    preferred[hub] = hub
+    for (const one of readers) graph.add(moments.begin(one), hub, KNOWN)
+    for (const one of writers) graph.add(hub, moments.commit(one), KNOWN)
+  }
   return { graph, preferred }
+}
+
+/** More readers and more writers than these are linked through a node of their own. */
+const FEW = 8
+
+/**
+ * Whoever read the last version of a key whose place is known comes before all writers of the others. For a register
+ * that is the initial version. The search would find such pairs one by one, and there can be quadratically many.
+ */
+const findCrowdedVersions = (
+  footprints: Footprints,
+): readonly { readonly readers: readonly number[]; readonly writers: readonly number[] }[] => {
+  const { size, keys, key, rank, writer, firstRead, readKey, source } = footprints
+  const last = key.slice(0, keys)
+  const later = new Int32Array(keys)
+  const isLater = (version: number): boolean => rank === undefined || rank[version] === NEVER
+  for (let at = keys; at < key.length; at++)
+    if (isLater(at)) later[key[at]!]!++
+    else if (rank![at]! > rank![last[key[at]!]!]!) last[key[at]!] = at
+  const readers = new Map<number, number[]>()
+  for (let one = 0; one < size; one++)
+    for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++)
+      if (source[at] === last[readKey[at]!]) appendTo(readers, readKey[at]!, one)
+  const isCrowded = new Uint8Array(keys)
+  for (const [one, { length }] of readers) if (length > FEW && later[one]! > FEW) isCrowded[one] = 1
+  const writers = new Map<number, number[]>()
+  for (let at = keys; at < key.length; at++)
+    if (isCrowded[key[at]!] === 1 && isLater(at)) appendTo(writers, key[at]!, writer[at]!)
+  return [...writers].map(([one, all]) => {
+    const isWriter = new Set(all)
+    return { readers: readers.get(one)!.filter((reader) => !isWriter.has(reader)), writers: all }
+  })
 }
 
 /** Invocations (`one`) and completions (`~one`) in the order of the history. */

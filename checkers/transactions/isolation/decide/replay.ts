@@ -3,6 +3,7 @@
  * no code with the search. O(micro-operations + elements of lists + scans · keys)
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
+import { appendTo } from '../../../core/maps.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import { initialElements, keyOf, READ, SCALAR, type Transactions, valueFor } from '../columns.ts'
 import type { Scan } from '../scans.ts'
@@ -14,7 +15,7 @@ import type { Problem } from './read-footprints.ts'
  * @returns whether the run is one that the level allows, and every read returns what the history says
  */
 export const replays = (
-  { transactions, type, scans, ignored }: Omit<Problem, 'footprints'>,
+  { transactions, type, scans }: Pick<Problem, 'transactions' | 'type' | 'scans'>,
   { view, given, allowsPhantoms }: Level,
   events: Int32Array,
   meter: Meter,
@@ -23,8 +24,7 @@ export const replays = (
   if (given === REAL_TIME && !keepsRealTime(transactions, events)) return false
   const store = type === 'list-append' ? new Lists(transactions) : new Registers(transactions)
   const scansOf = new Map<number, Scan[]>()
-  for (const scan of allowsPhantoms ? [] : scans)
-    scansOf.set(scan.transaction, [...(scansOf.get(scan.transaction) ?? []), scan])
+  for (const scan of allowsPhantoms ? [] : scans) appendTo(scansOf, scan.transaction, scan)
   const begun = new Int32Array(size).fill(NONE)
   const committed = new Int32Array(size).fill(NONE)
   const changed = new Int32Array(transactions.keys).fill(NONE)
@@ -34,12 +34,14 @@ export const replays = (
     begun[one] = now
     if (outcome[one] !== OK) return true
     const own = scansOf.size === 0 ? undefined : scansOf.get(one)
-    for (let at = first[one]!; at <= end[one]!; at++) {
-      if (own?.some((scan) => scan.step === at - first[one]! && store.misses(scan, one)))
-        return false
+    for (let at = first[one]!, next = 0; at <= end[one]!; at++) {
+      while (own?.[next]?.step === at - first[one]!) {
+        meter.poll()
+        if (store.misses(own[next++]!, one)) return false
+      }
       if (at === end[one]) break
       if (kind[at] !== READ) store.write(at, one)
-      else if (!store.shows(at, one) && !ignored.has(at)) return false
+      else if (!store.shows(at, one)) return false
     }
     return true
   }

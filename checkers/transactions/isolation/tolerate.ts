@@ -1,0 +1,126 @@
+/**
+ * Checks a level apart from anomalies that the user tolerates. One anomaly can hide another. So the transactions of each
+ * tolerated one lose their reads, and the check runs again, until the level holds or another anomaly is left.
+ */
+import type { Anomaly, Verdict } from '../../core/checker.ts'
+import { History, INVOKE, NEMESIS } from '../../core/history/history.ts'
+import { pluralize } from '../../shared/format.ts'
+import { weakerThan } from '../../shared/isolation-lattice.ts'
+import { hasRowOperations } from './scans.ts'
+
+/** The anomalies that the checkers report, without their variants. */
+export const tolerable: readonly string[] = [
+  'causality-violation',
+  'cyclic-versions',
+  'dirty-update',
+  'duplicate-elements',
+  'fractured-read',
+  'future-read',
+  'G-nonadjacent',
+  'G-nonadjacent-item',
+  'G-single',
+  'G-single-item',
+  'G0',
+  'G1a',
+  'G1b',
+  'G1c',
+  'G2',
+  'G2-item',
+  'garbage-read',
+  'incompatible-order',
+  'internal',
+  'long-fork',
+  'long-fork-predicate',
+  'lost-update',
+  'observed-transaction-vanishes',
+  'predicate-read-miss',
+]
+
+/** If the second level holds, all anomalies at the first one are write skews. */
+const withoutWriteSkew: ReadonlyMap<string, string> = new Map([
+  ['repeatable-read', 'snapshot-isolation'],
+  ['serializable', 'snapshot-isolation'],
+  ['strong-session-serializable', 'strong-session-snapshot-isolation'],
+  ['strict-serializable', 'strong-snapshot-isolation'],
+])
+
+const SHOWN = 10
+
+/** A name covers the variants that are more specific: `G2` covers `G2-item` and `G2-item-realtime`. */
+const covers = (name: string, type: string): boolean => {
+  const ordered = [
+    type,
+    type.replace('-realtime', '-process'),
+    type.replace(/-(process|realtime)$/, ''),
+  ]
+  return ordered.some((one) => one === name || one.replace('-item', '') === name)
+}
+
+/**
+ * @param check judges a history at `level`. It needs to place only the first one among the other levels.
+ * @returns the statistics of the whole history, and a note if anything was tolerated
+ */
+export const checkTolerating = (
+  history: History,
+  level: string,
+  names: readonly string[],
+  check: (history: History, isFirst: boolean) => Verdict,
+): Verdict => {
+  const isTolerated = ({ type }: Pick<Anomaly, 'type'>) => names.some((name) => covers(name, type))
+  const first = check(history, true)
+  if (first.valid !== false) return first
+  const { stats = {} } = first
+  const broken = `${level} itself does not hold, and the history keeps ${stats.strongest}`
+  const snapshots = withoutWriteSkew.get(level)
+  const kept = String(stats.strongest).split(', ')
+  const keepsSnapshots = kept.some((one) => one !== 'none' && weakerThan(one).has(snapshots ?? ''))
+  if (keepsSnapshots && isTolerated({ type: 'G2-item' }) && !hasRowOperations(history))
+    return {
+      valid: true,
+      stats,
+      notes: [`every anomaly is a G2-item, which is tolerated; ${broken}`],
+    }
+
+  const excused = new Set<number>()
+  const types = new Set<string>()
+  let verdict: Verdict = first
+  let unrelated: readonly Anomaly[] = []
+  while (verdict.valid === false) {
+    const before = excused.size
+    for (const { type, ops } of verdict.anomalies.filter(isTolerated)) {
+      types.add(type)
+      for (const index of ops) excused.add(index)
+    }
+    if (excused.size === before) break
+    unrelated = [...unrelated, ...verdict.anomalies].filter(
+      ({ ops }) => !ops.some((one) => excused.has(one)),
+    )
+    verdict = check(withoutReads(history, excused), false)
+  }
+  const without = `the reads of ${pluralize(excused.size, 'transaction')} were left out`
+  const notes =
+    excused.size === 0 ? [] : [`tolerated ${[...types].join(', ')}: ${without}; ${broken}`]
+  if (verdict.valid === true || (verdict.valid === 'unknown' && verdict.code === 'vacuous'))
+    return { valid: true, stats, notes }
+  const [anomaly, ...others] = verdict.valid === false ? verdict.anomalies : unrelated
+  return anomaly === undefined
+    ? { ...verdict, stats, notes }
+    : { valid: false, anomalies: [anomaly, ...others.slice(0, SHOWN - 1)], stats, notes }
+}
+
+const isRead = (step: unknown): boolean =>
+  Array.isArray(step) && ['r', 'read', 'rp'].includes(step[0])
+
+/** @param indexes of invocations */
+const withoutReads = (history: History, indexes: ReadonlySet<number>): History => {
+  const { type, partner, process, index } = history.columns
+  const events = Array.from({ length: history.length }, (_, at) => {
+    const event = history.event(at)
+    if (process[at] === NEMESIS || !Array.isArray(event.value)) return event
+    if (!indexes.has(index[type[at] === INVOKE ? at : partner[at]!]!)) return event
+    return { ...event, f: 'txn', value: event.value.filter((step) => !isRead(step)) }
+  })
+  const rest = History.from(events)
+  rest.hasRealTime = history.hasRealTime
+  return rest
+}
