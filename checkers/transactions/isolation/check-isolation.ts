@@ -45,9 +45,8 @@ export interface Search {
 /** The levels that the search for wrong reads and cycles decides, if values are unique. */
 const CYCLE_LEVELS = ['strong-read-committed', 'cursor-stability']
 
-/** The steps that the levels share which nobody asked for: for each micro-operation, and at least. About a second. */
-const SPARE_STEPS = 2000
-const LEAST_SPARE_STEPS = 60_000_000
+/** The steps beyond linear time that the levels share which nobody asked for. About a second. */
+const SPARE_STEPS = 60_000_000
 
 /** The checker of a data type at a level of the lattice. */
 export const isolation = (
@@ -100,7 +99,7 @@ class Check {
   private hasJudgedReads = false
   /** The user has chosen sources for the order of versions, which cannot be applied to every read. */
   private lacksVersions = false
-  private spareSteps: number
+  private spareSteps = SPARE_STEPS
 
   constructor(
     history: History,
@@ -121,7 +120,6 @@ class Check {
     this.scans = rows?.scans ?? []
     for (const { index, summary } of rows?.strays ?? [])
       this.cycles.add('garbage-read', () => ({ summary, ops: [index] }))
-    this.spareSteps = Math.max(LEAST_SPARE_STEPS, this.transactions.owner.length * SPARE_STEPS)
     meter.bytes += bytesOf(this.transactions)
   }
 
@@ -164,7 +162,7 @@ class Check {
   /** Whether a search of linear time finds an order that explains every read. */
   private provesQuickly(level: string): boolean {
     const { decider } = this
-    decider?.decide(level, 0)
+    decider?.decide(level, 'linear')
     return decider?.proven.has(level) === true
   }
 

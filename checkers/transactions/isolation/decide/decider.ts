@@ -32,7 +32,7 @@ export class Decider {
    * @param steps see `searchOrder`
    * @throws OutOfLimits
    */
-  decide(name: string, steps: number): void {
+  decide(name: string, steps: number | 'linear'): void {
     const declared = levels.get(name)
     if (declared === undefined || this.proven.has(name) || this.refuted.has(name)) return
     if (declared.allowsPhantoms && this.problem.scans.length > 0) {

@@ -29,6 +29,8 @@ import { Sweep } from './sweep.ts'
 
 /** Steps for each read, write and transaction, before the search stops counting on real time. */
 const LINEAR_STEPS = 100
+/** The same where the caller has few steps to spare. Most searches that succeed need no more. */
+const LEAST_LINEAR_STEPS = 15
 /** The same for an attempt at a stronger level than the one that was asked for. */
 const DETOUR_STEPS = 10_000
 
@@ -43,14 +45,14 @@ export interface Findings {
 }
 
 /**
- * @param steps the most steps after the first attempt, which takes linear time
+ * @param steps the most steps beyond linear time; `linear` for the first attempt alone
  * @param findings gets each result at once, so that the end of the time loses none
  * @throws OutOfLimits
  */
 export const searchOrder = (
   footprints: Footprints,
   level: Level,
-  steps: number,
+  steps: number | 'linear',
   meter: Meter,
   findings: Findings = { cores: new Map(), steps: 0 },
 ): Findings => {
@@ -68,8 +70,10 @@ export const searchOrder = (
   // Lists leave so little open that assumptions only cost time.
   const likely = footprints.hasRealTime ? REAL_TIME : SESSION
   const strongest = footprints.rank === undefined && likely > level.given ? likely : level.given
-  attempt(level.given, strongest, (length + 1000) * LINEAR_STEPS, false)
-  if (steps === 0) return findings
+  const linear = (length + 1000) * LINEAR_STEPS
+  const first = steps === 'linear' ? linear : Math.min(linear, length * LEAST_LINEAR_STEPS + steps)
+  attempt(level.given, strongest, first, false)
+  if (steps === 'linear' || steps === 0) return findings
   for (const given of [REAL_TIME, SESSION, NO_ORDER] as const) {
     if (given < level.given || given > strongest) continue
     const most = given === level.given ? steps / 2 : Math.min(steps / 4, length * DETOUR_STEPS)
