@@ -1,7 +1,7 @@
 /** Turns transactions without an order into an anomaly: it minimizes them, proves the contradiction, and names it. */
 import type { Anomaly } from '../../../core/checker.ts'
 import { NONE, OK } from '../../../core/history/history.ts'
-import { type Meter, unlessOutOfLimits } from '../../../shared/limits.ts'
+import { type Meter, OutOfLimits, unlessOutOfLimits } from '../../../shared/limits.ts'
 import { minimize } from '../../../shared/minimize.ts'
 import { PASS, relationName } from '../../../shared/relations.ts'
 import { indexOf, READ, type Transactions } from '../columns.ts'
@@ -118,7 +118,7 @@ const minimizeCore = (
   let left = MINIMIZER_TRANSACTIONS
   return minimize(core, (members) => {
     left -= members.length
-    if (left < 0) return false
+    if (left < 0) throw new OutOfLimits('the minimizer has used up its transactions')
     meter.poll()
     const { cores } = searchOrder(restrict(footprints, members, level), level, SEARCH_STEPS, meter)
     return [...cores.keys()].some((given) => given <= level.given)
@@ -128,9 +128,10 @@ const minimizeCore = (
 /** Where two of the transactions append to a list, its longest read shows their order. */
 const findListReaders = (transactions: Transactions, part: Footprints): readonly number[] => {
   const { owner, kind, key, length, outcome } = transactions
+  if (part.rank === undefined) return []
   const written = [...part.key.subarray(part.keys)].map((one) => part.originalKey[one]!)
   const shared = new Set(written.filter((one, at) => written.indexOf(one) !== at))
-  if (part.rank === undefined || shared.size === 0) return []
+  if (shared.size === 0) return []
   const longest = new Map<number, number>()
   for (let at = 0; at < owner.length; at++) {
     if (kind[at] !== READ || owner[at] === NONE || outcome[owner[at]!] !== OK) continue
