@@ -53,18 +53,22 @@ export class Versions {
     this.entries = new Int32Array(capacity * 2)
     this.slots = new Int32Array(2 ** Math.ceil(Math.log2(isNear ? 16 : Math.max(16, capacity * 2))))
     for (let key = 0; key < keys; key++)
-      this.of(key, typeof initial === 'function' ? initial(key) : initial)
+      this.ofPrimitive(key, typeof initial === 'function' ? initial(key) : initial)
   }
 
   /** The version of a key's value; a new one when it is seen for the first time. Amortised O(1). */
   of(key: number, value: unknown): number {
+    return this.ofPrimitive(key, primitive(value))
+  }
+
+  /** As `of`, for a value that is a primitive already: `primitive` would take that of a list for a text. */
+  ofPrimitive(key: number, value: Primitive): number {
     if (typeof value === 'number' && (value | 0) === value) return this.number(key, value)
-    const other = primitive(value)
-    let id = this.otherIds.get(other)
+    let id = this.otherIds.get(value)
     if (id === undefined) {
       id = this.others.length
-      this.others.push(other)
-      this.otherIds.set(other, id)
+      this.others.push(value)
+      this.otherIds.set(value, id)
     }
     return this.intern(key, INTERNED, id)
   }
