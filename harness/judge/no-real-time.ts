@@ -16,9 +16,9 @@ import type { CheckerChoice, JudgeInput } from './input.ts'
 export const STRONGEST_ISOLATION = 'strong-session-serializable'
 const STRONGEST_CONSISTENCY = 'sequential'
 
-const TRANSACTION_CHECKERS = ['rw-register', 'list-append']
+export const TRANSACTION_CHECKERS = ['rw-register', 'list-append']
 /** A list of what is allowed, so that a new level or checker is refused until it is known to ignore real time. */
-const CONSISTENCY_LEVELS = [
+export const CONSISTENCY_LEVELS = [
   'sequential',
   'causal-memory',
   'causal-convergence',

@@ -9,26 +9,17 @@
  * A checker or an anomaly that is not listed waits for the end of the history. So a new one cannot cause a false alarm.
  */
 import type { Anomaly, Checker, InitialValues } from '../../../checkers/core/checker.ts'
+import { CONSISTENCY_LEVELS, TRANSACTION_CHECKERS } from '../no-real-time.ts'
 import { knowsAllWriters } from './unique-writes.ts'
 
 /** All anomalies of a checker, some types, or those whose reads have known writers. */
 type Rule = 'all' | readonly string[] | 'known-writers'
 
 const withoutRealTime = [
-  'sequential',
-  'causal',
-  'causal-memory',
-  'causal-convergence',
-  'pram',
-  'consistent-prefix',
-  'writes-follow-reads',
-  'monotonic-writes',
-  'monotonic-reads',
-  'read-your-writes',
+  ...CONSISTENCY_LEVELS,
   'bounded-staleness',
   'spectrum',
-  'list-append',
-  'rw-register',
+  ...TRANSACTION_CHECKERS,
   'long-fork',
   'write-skew',
   'dirty-read',
