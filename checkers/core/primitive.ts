@@ -1,5 +1,7 @@
 /** Values of operations as primitives: how checkers compare them and how they write them. */
 
+import { formatValue, isJsValue, kindOf } from './js-values.ts'
+
 export type Primitive = string | number | boolean | null
 
 /**
@@ -19,11 +21,14 @@ export const isComposite = (value: Primitive): value is string =>
 
 const MARK = '\u0000'
 
-/** A JSON value as text, the same for equal values. O(value · log keys) */
+/** A value as text, the same for equal values. O(value · log keys) */
 export const canonical = (value: unknown): string => {
+  if (typeof value === 'bigint') return formatValue(value)
   if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null'
   if (Array.isArray(value)) return `[${value.map(canonical).join()}]`
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+  // A `Date` or a `Map` has no entries, and would equal every other one.
+  if (entries.length === 0 && kindOf(value) !== 'Object') return formatValue(value)
   return `{${entries.map(([key, inner]) => `${JSON.stringify(key)}:${canonical(inner)}`).join()}}`
 }
 
@@ -31,8 +36,13 @@ export const canonical = (value: unknown): string => {
 export const show = (value: Primitive): string => {
   if (value === null) return 'nil'
   if (typeof value !== 'string') return String(value)
-  const text = isComposite(value) ? value.slice(1) : JSON.stringify(value)
+  const text = isComposite(value) ? showComposite(value.slice(1)) : JSON.stringify(value)
   return text.length <= 60 ? text : `${text.slice(0, 40)}…${text.slice(-16)}`
+}
+
+const showComposite = (text: string): string => {
+  const parsed: unknown = text.startsWith('{"$js":"') ? JSON.parse(text) : undefined
+  return isJsValue(parsed) ? parsed.$js : text
 }
 
 /** Part of an `opKey`: distinct primitives give distinct texts. */

@@ -1,0 +1,209 @@
+/**
+ * JavaScript values beyond JSON: `Date`, `Map`, `Set`, `bigint`, typed arrays, errors and class instances. Each has a
+ * text, and two values are equal if their texts are. That is the equality of `assert.deepStrictEqual`, except that -0
+ * equals 0, a `Buffer` equals a `Uint8Array`, and a property that is undefined equals a missing one.
+ *
+ * Kinds are told by their tags and not by `instanceof`, because Jest and frames give a test its own `Map` and `Date`.
+ */
+
+/** A value whose content cannot be seen, such as a function or an object with private fields. */
+export class UncomparableValue extends Error {
+  override readonly name = 'UncomparableValue'
+}
+
+/** In a history, `{ $js: text }` stands for a value beyond JSON. */
+export interface JsValue {
+  readonly $js: string
+}
+
+export const isJsValue = (value: unknown): value is JsValue =>
+  typeof (value as Partial<JsValue> | null | undefined)?.$js === 'string' &&
+  Object.keys(value as object).length === 1
+
+/**
+ * The text of a value, much as one would write it: `Map { "a" => 1n }`. O(size · log size)
+ * @param order `kept` tells apart maps, sets and objects that differ only in the order of their entries
+ * @throws UncomparableValue
+ */
+export const formatValue = (value: unknown, order: 'ignored' | 'kept' = 'ignored'): string => {
+  const parents = new Set<object>()
+  const braces = (texts: string[]): string =>
+    texts.length === 0 ? '{}' : `{ ${(order === 'kept' ? texts : texts.sort()).join(', ')} }`
+  const fields = (object: object): string[] =>
+    Object.entries(object)
+      .filter(([, inner]) => inner !== undefined)
+      .map(
+        ([name, inner]) => `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${format(inner)}`,
+      )
+  const formatObject = (object: object): string => {
+    const kind = kindOf(object)
+    if (kind === 'Array') return `[${Array.from(object as unknown[], format).join(', ')}]`
+    if (isPlain(object)) return isJsValue(object) ? object.$js : braces(fields(object))
+    if (isBinary(object)) return `${kind} [${elementsOf(object).join(', ')}]`
+    const content = formatContent(kind, object)
+    if (content !== undefined) {
+      const own = fields(object).filter((field) => !/^(name|message|stack): /.test(field))
+      return own.length === 0 ? content : `${content} ${braces(own)}`
+    }
+    if (isTransparent(object)) return `${classOf(object)} ${braces(fields(object))}`
+    if (hasJson(object)) return `${classOf(object)}(${format(object.toJSON())})`
+    throw new UncomparableValue(
+      `the content of a ${classOf(object)} is hidden, so it cannot be compared; use plain data, or give it toJSON()`,
+    )
+  }
+  const formatContent = (kind: string, object: object): string | undefined => {
+    if (kind === 'Date') return `Date(${(object as Date).toJSON()})`
+    if (kind === 'RegExp') return String(object)
+    if (kind === 'Error')
+      return `${errorName(object as Error)}(${format((object as Error).message)})`
+    if (kind === 'Set') return `Set ${braces(Array.from(object as Set<unknown>, format))}`
+    if (kind !== 'Map') return undefined
+    const entries = [...(object as Map<unknown, unknown>)]
+    return `Map ${braces(entries.map(([key, inner]) => `${format(key)} => ${format(inner)}`))}`
+  }
+  const format = (inner: unknown): string => {
+    if (typeof inner !== 'object' || inner === null) return formatPrimitive(inner)
+    if (parents.has(inner))
+      throw new UncomparableValue('a value that contains itself cannot be compared')
+    parents.add(inner)
+    const text = formatObject(inner)
+    parents.delete(inner)
+    return text
+  }
+  return format(value)
+}
+
+const formatPrimitive = (value: unknown): string => {
+  if (typeof value === 'function' || typeof value === 'symbol')
+    throw new UncomparableValue(`a ${typeof value} cannot be compared; use plain data`)
+  if (typeof value === 'bigint') return `${value}n`
+  return typeof value === 'string' ? JSON.stringify(value) : String(value)
+}
+
+/**
+ * A deep copy that keeps classes. An object with hidden content cannot be copied, and is shared.
+ * `structuredClone` would turn class instances into plain objects.
+ */
+export const copyValue = <T>(value: T, copies = new Map<object, unknown>()): T => {
+  if (typeof value !== 'object' || value === null) return value
+  if (copies.has(value)) return copies.get(value) as T
+  const kind = kindOf(value)
+  if (isBinary(value)) return copyBinary(value) as T
+  const copy = makeEmpty(kind, value)
+  if (copy === undefined) return value
+  copies.set(value, Object.setPrototypeOf(copy, Object.getPrototypeOf(value)))
+  if (kind === 'Map')
+    for (const [key, inner] of value as unknown as Map<unknown, unknown>)
+      Map.prototype.set.call(copy, copyValue(key, copies), copyValue(inner, copies))
+  if (kind === 'Set')
+    for (const inner of value as unknown as Set<unknown>)
+      Set.prototype.add.call(copy, copyValue(inner, copies))
+  for (const [name, inner] of Object.entries(value))
+    Object.defineProperty(copy, name, { ...ordinaryProperty, value: copyValue(inner, copies) })
+  return copy as T
+}
+
+const ordinaryProperty = { writable: true, enumerable: true, configurable: true }
+
+const makeEmpty = (kind: string, value: object): object | undefined => {
+  if (kind === 'Array') return new Array((value as unknown[]).length)
+  if (kind === 'Date') return new Date((value as Date).getTime())
+  if (kind === 'Map') return new Map()
+  if (kind === 'Set') return new Set()
+  return isPlain(value) || isTransparent(value) ? {} : undefined
+}
+
+/** The values that `JsValue`s stand for, so that a model can get them back. */
+const originals = new WeakMap<JsValue, unknown>()
+
+/**
+ * A snapshot for a history: plain data stays as it is, and everything else becomes a `JsValue`.
+ * @throws UncomparableValue
+ */
+export const toRecordable = (value: unknown): unknown => {
+  // Refuses cycles and hidden content at any depth.
+  formatValue(value)
+  return mapPlainData(value, (leaf) => {
+    if (isJsValue(leaf)) return leaf
+    if (typeof leaf === 'number' && Number.isFinite(leaf)) return leaf + 0
+    if (leaf == null || typeof leaf === 'string' || typeof leaf === 'boolean') return leaf
+    const recordable = { $js: formatValue(leaf) }
+    originals.set(recordable, copyValue(leaf))
+    return recordable
+  })
+}
+
+/** A fresh copy of what `toRecordable` was given. @throws UncomparableValue if only the text is left, as in a file */
+export const fromRecordable = (value: unknown): unknown =>
+  mapPlainData(value, (leaf) => {
+    if (!isJsValue(leaf)) return leaf
+    if (originals.has(leaf)) return copyValue(originals.get(leaf))
+    throw new UncomparableValue(`a file has only the text of ${leaf.$js}, and not the value`)
+  })
+
+const mapPlainData = (value: unknown, change: (leaf: unknown) => unknown): unknown => {
+  if (Array.isArray(value)) return Array.from(value, (inner) => mapPlainData(inner, change))
+  if (typeof value !== 'object' || value === null || !isPlain(value) || isJsValue(value))
+    return change(value)
+  const entries = Object.entries(value).filter(([, inner]) => inner !== undefined)
+  return Object.fromEntries(entries.map(([name, inner]) => [name, mapPlainData(inner, change)]))
+}
+
+/** `Array`, `Map`, `Uint8Array`, …; `Object` for plain objects and most classes. */
+export const kindOf = (value: object): string => Object.prototype.toString.call(value).slice(8, -1)
+
+const classOf = (value: object): string => value.constructor?.name || kindOf(value)
+
+/** Many subclasses of `Error` do not set their name. */
+const errorName = (error: Error): string => (error.name === 'Error' ? classOf(error) : error.name)
+
+const isPlain = (value: object): boolean => {
+  const prototype = Object.getPrototypeOf(value)
+  const isDirect = prototype === null || Object.getPrototypeOf(prototype) === null
+  return isDirect && kindOf(value) === 'Object' && !hasSymbolKeys(value)
+}
+
+const hasSymbolKeys = (value: object): boolean =>
+  Object.getOwnPropertySymbols(value).some((key) =>
+    Object.prototype.propertyIsEnumerable.call(value, key),
+  )
+
+const hasJson = (value: object): value is { toJSON(): unknown } =>
+  typeof (value as { toJSON?: unknown }).toJSON === 'function'
+
+/** Whether the enumerable properties of a class instance are all that it holds. */
+const isTransparent = (value: object): boolean => {
+  const { length } = Object.keys(value)
+  const areAllVisible = length > 0 && length === Reflect.ownKeys(value).length
+  return kindOf(value) === 'Object' && areAllVisible && !hasPrivateFields(value.constructor)
+}
+
+const privateClasses = new WeakMap<object, boolean>()
+
+/** Only the source of a class shows its private fields, or the helpers into which a compiler has turned them. */
+const hasPrivateFields = (type: unknown): boolean => {
+  if (typeof type !== 'function') return false
+  if (!privateClasses.has(type)) {
+    const isOwn = /\.#\w|(__private|_?classPrivateField)(Get|Set|Add)/.test(String(type))
+    privateClasses.set(type, isOwn || hasPrivateFields(Object.getPrototypeOf(type)))
+  }
+  return privateClasses.get(type)!
+}
+
+type Binary = ArrayBuffer | ArrayBufferView
+
+const isBinary = (value: object): value is Binary =>
+  ArrayBuffer.isView(value) || kindOf(value) === 'ArrayBuffer'
+
+const elementsOf = (binary: Binary): Uint8Array => {
+  if (!ArrayBuffer.isView(binary)) return new Uint8Array(binary)
+  if (kindOf(binary) !== 'DataView') return binary as Uint8Array
+  return new Uint8Array(binary.buffer, binary.byteOffset, binary.byteLength)
+}
+
+const copyBinary = (binary: Binary): Binary => {
+  // `slice` of a Buffer would share its memory.
+  const elements = Uint8Array.prototype.slice.call(elementsOf(binary))
+  if (!ArrayBuffer.isView(binary)) return elements.buffer
+  return kindOf(binary) === 'DataView' ? new DataView(elements.buffer) : elements
+}
