@@ -12,6 +12,7 @@ export interface Recorded {
   /** Who did it: the owner of a lock is a part of its state. */
   readonly process: number
   readonly f: string
+  readonly key?: Key | undefined
   readonly value: unknown
   /** An operation that never completed is `info`. */
   readonly outcome: 'ok' | 'fail' | 'info'
@@ -124,6 +125,8 @@ export interface Model<S = unknown, O = unknown> {
   readonly collection?: 'set' | 'queue' | 'stack' | 'priority-queue'
   /** What the operation did, in the past tense: "read 7". */
   describe(op: O): string
+  /** Why the operation is not possible in this state. If present, a proof begins with the operation that is wrong. */
+  describeExpected?(state: S, op: O): string
   /** The value that it shows to have been there when it took effect, where there is one. */
   observed?(op: O): { readonly value: Primitive } | undefined
   /** The value that it left behind, where that does not depend on the state. */

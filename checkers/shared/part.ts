@@ -94,6 +94,7 @@ export const getRecorded = (history: History, position: number): Recorded => {
   return {
     process: columns.process[position]!,
     f: history.fs[columns.f[position]!]!,
+    key: history.keys[columns.key[position]!],
     value: columns.value.at(position),
     outcome: type === OK ? 'ok' : type === FAIL ? 'fail' : 'info',
     result: completion === NONE ? undefined : columns.value.at(completion),

@@ -9,14 +9,17 @@
  * The general problem is NP-complete. Histories with many concurrent operations on one key whose values repeat may
  * exceed the limits; the verdict is then `unknown`.
  */
-import type { Checker, CheckerPlugin, Limits, Stats } from '../../core/checker.ts'
+import type { Anomaly, Checker, CheckerPlugin, Limits, Stats } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
-import { runWithinLimits } from '../../shared/limits.ts'
+import { runWithinLimits, unlessOutOfLimits } from '../../shared/limits.ts'
 import { decideWithoutSearch, type FastDecision } from './decide-without-search.ts'
+import { explainStep } from './explain-step.ts'
 import { minimizeViolation } from './minimize-violation.ts'
+import { type Problem, restrictProblem } from './problem.ts'
 import { describeViolation } from './prove-violation.ts'
+import type { Search } from './search.ts'
 import { searchParts } from './search-parts.ts'
 
 /** A checker for one model: `linearizable(casRegister)`. */
@@ -39,10 +42,8 @@ export const linearizable = <S, O>(model: Model<S, O>): Checker =>
         )
         const stats = getStats(decided, configurations)
         if (violation !== undefined) {
-          const { problem, search } = violation
-          const { key, start } = problem.part
-          const kept = minimizeViolation(problem, search, limits).map((op) => start[op]!)
-          return { valid: false, anomalies: [describeViolation(history, model, key, kept)], stats }
+          const anomaly = proveViolation(history, model, violation, limits)
+          return { valid: false, anomalies: [anomaly], stats }
         }
         return reason === undefined ? { valid: true, stats } : { valid: 'unknown', reason, stats }
       }),
@@ -50,6 +51,27 @@ export const linearizable = <S, O>(model: Model<S, O>): Checker =>
   )
 
 const EVENT_BYTES = 32
+
+const proveViolation = <S, O>(
+  history: History,
+  model: Model<S, O>,
+  { problem, search }: { readonly problem: Problem<S, O>; readonly search: Search },
+  limits: Limits,
+): Anomaly => {
+  const { key, start } = problem.part
+  const kept = minimizeViolation(problem, search, limits)
+  const anomaly = describeViolation(
+    history,
+    model,
+    key,
+    kept.map((op) => start[op]!),
+  )
+  if (model.describeExpected === undefined || limits.isProofUnread) return anomaly
+  return unlessOutOfLimits(
+    () => ({ ...anomaly, ...explainStep(history, restrictProblem(problem, kept), limits) }),
+    () => anomaly,
+  )
+}
 
 const getStats = <O>(
   { operations, keys, indeterminate, violations }: FastDecision<O>,

@@ -34,6 +34,27 @@ export const findLongestPrefix = <S, O>(
   limits: Limits,
 ): LongestPrefix => {
   const { part } = problem
+  const { order, stuck } = findLongestOrder(problem, limits)
+  const name = (number: number): number => history.columns.index[part.start[number]!]!
+  const done = new Set(order)
+  const pending: number[] = []
+  part.start.forEach((start, number) => {
+    if (start < part.end[stuck]! && !done.has(number)) pending.push(number)
+  })
+  return {
+    key: part.key,
+    ops: order.map(name),
+    states: showStates(problem, order),
+    stuck: name(stuck),
+    pending: pending.map(name),
+  }
+}
+
+/** The longest prefix and the operation that cannot follow, by their numbers in the part. @throws OutOfLimits */
+export const findLongestOrder = <S, O>(
+  problem: Problem<S, O>,
+  limits: Limits,
+): { readonly order: readonly number[]; readonly stuck: number } => {
   let end = searchToEnd(problem, limits).deepest
   let prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
   // A search that looks ahead may fail at a later return before it has found the first one that is impossible.
@@ -41,20 +62,7 @@ export const findLongestPrefix = <S, O>(
     end = prefix.deepest
     prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
   }
-  const stuck = part.returns[end]!
-  const name = (number: number): number => history.columns.index[part.start[number]!]!
-  const done = new Set(prefix.order)
-  const pending: number[] = []
-  part.start.forEach((start, number) => {
-    if (start < part.end[stuck]! && !done.has(number)) pending.push(number)
-  })
-  return {
-    key: part.key,
-    ops: prefix.order.map(name),
-    states: showStates(problem, prefix.order),
-    stuck: name(stuck),
-    pending: pending.map(name),
-  }
+  return { order: prefix.order, stuck: problem.part.returns[end]! }
 }
 
 /** The part as known just before a return: operations that complete later are pending. */

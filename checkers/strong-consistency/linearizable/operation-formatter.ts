@@ -3,7 +3,7 @@ import { FAIL, type History, NEMESIS, NONE } from '../../core/history/history.ts
 import type { Model, Part } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
 
-const MOST_SHOWN = 8
+export const MOST_SHOWN = 8
 
 export class OperationFormatter<S, O> {
   /** Decimals of seconds: enough to tell the events apart. */
@@ -23,11 +23,12 @@ export class OperationFormatter<S, O> {
 
   describeAll(): string {
     const { length } = this.proof.ops
-    const shown = this.proof.ops.slice(0, MOST_SHOWN).map((_, op) => this.doesDuring(op))
-    const more = length > MOST_SHOWN ? `; and ${length - MOST_SHOWN} more` : ''
+    // A proof ends with the operation that is wrong.
+    const shown = [...this.proof.ops.keys()].slice(-MOST_SHOWN).map((op) => this.doesDuring(op))
+    const more = length > MOST_SHOWN ? `${length - MOST_SHOWN} earlier ones; ` : ''
     return length === 1
       ? `${shown[0]}, which is not possible in any order`
-      : `no order of these ${length} operations explains them all: ${shown.join('; ')}${more}`
+      : `no order of these ${length} operations explains them all: ${more}${shown.join('; ')}`
   }
 
   /** "process 3 read 7 between 1.204 and 1.310 s" */

@@ -1,0 +1,42 @@
+/** Describes a violation by the longest legal order, the operation that cannot follow it, and what the model expects there. */
+import type { Anomaly, Limits } from '../../core/checker.ts'
+import type { History } from '../../core/history/history.ts'
+import { findLongestOrder } from './longest-prefix.ts'
+import { MOST_SHOWN, OperationFormatter } from './operation-formatter.ts'
+import type { Problem } from './problem.ts'
+
+type Explanation = Pick<Anomaly, 'summary' | 'reasoning'>
+
+/** For a model with `describeExpected`. @throws OutOfLimits */
+export const explainStep = <S, O>(
+  history: History,
+  proof: Problem<S, O>,
+  limits: Limits,
+): Explanation => {
+  const { order, stuck } = findLongestOrder(proof, limits)
+  return new StepExplainer(history, proof.part, proof.model).explain(order, stuck)
+}
+
+class StepExplainer<S, O> extends OperationFormatter<S, O> {
+  explain(order: readonly number[], stuck: number): Explanation {
+    const { model, proof } = this
+    const state = order.reduce((before, op) => model.step(before, proof.ops[op]!)!, model.init)
+    const expected = model.describeExpected!(state, proof.ops[stuck]!)
+    const key = proof.key === undefined ? '' : `key ${proof.key}: `
+    const summary = `${key}${this.doesDuring(stuck)}, but ${expected}`
+    if (proof.ops.length === 1) return { summary }
+    const hidden = order.length - MOST_SHOWN
+    const others = [...proof.ops.keys()].filter((op) => op !== stuck && !order.includes(op))
+    const list = (title: string, ops: readonly number[]): string[] =>
+      ops.length === 0 ? [] : [title, ...ops.map((op) => `  ${this.doesDuring(op)}`)]
+    const reasoning = [
+      ...list(
+        `this order leads to that state${hidden > 0 ? `, after ${hidden} earlier operations` : ''}:`,
+        order.slice(-MOST_SHOWN),
+      ),
+      ...list('these operations do not help:', others.slice(0, MOST_SHOWN)),
+      `no other order of the ${proof.ops.length} operations is legal either`,
+    ]
+    return { summary, reasoning }
+  }
+}
