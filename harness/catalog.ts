@@ -6,7 +6,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, extname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { distance } from 'fastest-levenshtein'
 import type { CheckerPlugin } from '../checkers/core/checker.ts'
 import type { Model } from '../checkers/core/model.ts'
 import { UsageError } from './errors.ts'
@@ -16,6 +15,7 @@ import type { Protocol } from './plugin/protocol.ts'
 import type { System } from './plugin/system.ts'
 import type { Template } from './plugin/template.ts'
 import type { ProgramWorkload, Workload } from './plugin/workload.ts'
+import { suggestion } from './suggestion.ts'
 
 export interface Catalog {
   readonly systems: ReadonlyMap<string, System>
@@ -153,12 +153,4 @@ export const find = <T>(kind: string, plugins: ReadonlyMap<string, T>, name: str
   )
 }
 
-/** "; did you mean …?" for a near miss, else "; known: …". */
-export const suggestion = (given: string, known: readonly string[]): string => {
-  const near = known
-    .map((name) => ({ name, off: name.startsWith(given) ? 1 : distance(given, name) }))
-    .toSorted((a, b) => a.off - b.off)[0]
-  if (near !== undefined && near.off <= Math.max(2, Math.ceil(near.name.length / 3)))
-    return `; did you mean ${JSON.stringify(near.name)}?`
-  return known.length === 0 ? '; there are none' : `; known: ${known.join(', ')}`
-}
+export { suggestion }

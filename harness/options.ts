@@ -8,9 +8,9 @@ import {
   type OptionDeclarations,
   parseOption,
 } from '../checkers/core/options.ts'
-import { suggestion } from './catalog.ts'
 import { UsageError } from './errors.ts'
 import type { Options, OptionTexts, OptionValues } from './plugin/options.ts'
+import { suggestion } from './suggestion.ts'
 
 /**
  * Parses the options that a user gave, and adds the defaults of the others.

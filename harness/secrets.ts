@@ -122,4 +122,5 @@ export const maskSecrets = (text: string): string => {
   return text.replace(pattern, MASK)
 }
 
-addSecretVariables(process.env)
+// A browser has no process.
+addSecretVariables(globalThis.process?.env ?? {})

@@ -146,6 +146,7 @@ const floors = [
   'ci',
   'campaign',
   'serve',
+  'library',
   'cli',
 ]
 /** The files directly in `harness/` that may use its folders; all others may use `plugin/` only. */

@@ -41,7 +41,12 @@ const DISK_FAILURES = ['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO']
 export const DEFAULT_STORE = 'results/runs'
 
 /** Folders in a store that are no runs. */
-export const storeFolders = { campaigns: 'campaigns', ci: 'ci', bisect: 'bisect' } as const
+export const storeFolders = {
+  campaigns: 'campaigns',
+  ci: 'ci',
+  bisect: 'bisect',
+  checks: 'checks',
+} as const
 
 /** The names of a run's files. */
 export const files = {

@@ -9,7 +9,7 @@ import { root } from './setup.mjs'
 
 for (const file of readdirSync(join(root, 'dist'), { recursive: true })) {
   const stem = /^(?:packed\/)?(.*?)(?:\.d\.ts|\.js)$/.exec(file)?.[1]
-  if (stem === undefined || file.includes('/page/')) continue
+  if (stem === undefined || file.includes('/page/') || file.startsWith('browser/')) continue
   const hasSource = ['.ts', '.tsx'].some((ending) => existsSync(join(root, stem + ending)))
   if (!hasSource) rmSync(join(root, 'dist', file))
 }

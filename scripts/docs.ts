@@ -164,11 +164,16 @@ const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<str
 }
 
 /** The types by which a misspelled name in `schism.config.ts` is a compile error. */
-const typesOfNames = ({ workloads }: Catalog): string =>
+const typesOfNames = ({ workloads, checkers, models }: Catalog): string =>
   [
     '/** The names of plug-ins that a configuration may give. Generated: `npx tsx scripts/docs.ts` */',
     'export type WorkloadName =',
     ...[...workloads.keys()].toSorted().map((name) => `  | '${name}'`),
+    '',
+    'export type ModelName =',
+    ...[...new Set([...models.keys(), ...checkers.keys()])]
+      .toSorted()
+      .map((name) => `  | '${name}'`),
     '',
   ].join('\n')
 
@@ -186,9 +191,28 @@ const exportCheckers = ({ checkers }: Catalog): string => {
   return `${JSON.stringify({ ...manifest, exports }, null, 2)}\n`
 }
 
+/** A browser cannot scan folders, and a bundler must see each import. */
+const listImports = ({ checkers, models }: Catalog): string => {
+  const table = (name: string, kind: 'checkers' | 'models', names: Iterable<string>) => [
+    `export const ${name} = {`,
+    ...[...names].map((name) => {
+      const file = relative(join(folder, '../harness/judge'), findPlugInFile(kind, name)!)
+      return `  '${name}': () => import('${file}'),`
+    }),
+    '}',
+    '',
+  ]
+  return [
+    '/** The built-in checkers and models, each loaded on demand. Generated: `npx tsx scripts/docs.ts` */',
+    ...table('builtInCheckers', 'checkers', checkers.keys()),
+    ...table('builtInModels', 'models', models.keys()),
+  ].join('\n')
+}
+
 const wholePages: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
   '../package.json': exportCheckers,
   '../harness/plugin/names.ts': typesOfNames,
+  '../harness/judge/built-in.ts': listImports,
   'commands.md': commandsText,
   'json.md': jsonText,
   'json-schema.json': jsonSchema,

@@ -36,7 +36,7 @@ const several = { type: 'text', repeats: 'option' } as const
 const options = {
   model: {
     type: 'text',
-    summary: 'model or checker to use (see "schism list")',
+    summary: 'model or checker to use (see "schism list"), or a file that exports { init, step }',
     usually: 'inferred from the history',
     alias: 'm',
   },
@@ -95,6 +95,7 @@ export const checkCommand = defineCommand({
       'check history.jsonl --consistency sequential,causal --json',
       'two consistency levels, output for programs',
     ],
+    ['check history.jsonl --model ./wallet-model.ts', 'with a model of your own'],
     [
       'check txns.edn --model list-append --consistency snapshot-isolation',
       'list-append transactions, as in Elle',

@@ -6,10 +6,11 @@ import { type Limits, type Verdict, worst } from '../../checkers/core/checker.ts
 import { FAIL, type History } from '../../checkers/core/history/history.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { recordUnjudged } from '../../results/unjudged.ts'
+import { OptionError } from './choose.ts'
 import { weakerModels } from './infer-model.ts'
 import { inferInitialValue } from './initial-value.ts'
 import type { CheckerChoice, JudgeInput } from './input.ts'
-import { OptionError, selectCheckers } from './select.ts'
+import { selectCheckers } from './select.ts'
 
 /**
  * Adds notes on the assumptions behind a violation. If the user did not choose the model (`asked`) and the history

@@ -3,24 +3,16 @@
  * more consistency levels, or a checker without a model. Loads no other plug-ins.
  */
 
-import type { Checker, CheckerPlugin } from '../../checkers/core/checker.ts'
+import type { Checker } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
-import { configureModel, type Model, NotInModel } from '../../checkers/core/model.ts'
-import type { DeclaredValues, OptionDeclarations } from '../../checkers/core/options.ts'
-import casRegister from '../../checkers/models/cas-register.ts'
+import type { Model } from '../../checkers/core/model.ts'
 import { availability } from '../../checkers/run/availability.ts'
-import { unknownIfVacuous } from '../../checkers/weak-consistency/unknown-if-vacuous.ts'
-import { defined } from '../../results/defined.ts'
-import { loadPlugIn, loadPlugIns, suggestion } from '../catalog.ts'
+import { loadPlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import { parseOptions } from '../options.ts'
-import type { OptionTexts } from '../plugin/options.ts'
+import { ALL, chooseCheckers, chosenModel, noModel, OptionError } from './choose.ts'
 import { inferModel } from './infer-model.ts'
 import { type CheckerChoice, findRun, type JudgeInput } from './input.ts'
-import { chooseWithoutRealTime, hideRealTime, STRONGEST_ISOLATION } from './no-real-time.ts'
-
-/** Invalid options, whatever the input. */
-export class OptionError extends UsageError {}
+import { chooseWithoutRealTime } from './no-real-time.ts'
 
 /**
  * Adds the inferred model to an input, unless it belongs to a run or the user chose a model. Then `selectCheckers`
@@ -31,7 +23,8 @@ export const withModel = async (input: JudgeInput, history: History): Promise<Ju
   const { choice: asked } = input
   if (!history.hasRealTime) {
     const inferred = asked?.model ?? inferModel(input.path, history)?.model
-    const isModel = async (name: string) => (await loadPlugIn('models', name)) !== undefined
+    const isModel = async (name: string) =>
+      isModelFile(name) || (await loadPlugIn('models', name)) !== undefined
     return { ...input, choice: await chooseWithoutRealTime(input, inferred, isModel) }
   }
   if (
@@ -67,101 +60,23 @@ export const selectCheckers = async (
     return { ...planCheckersWithNotes(run, workload), availability }
   }
   if (choice?.model === undefined) return {}
-  const name = choice.model
-  const isolated = await selectIsolationCheckers(name, choice)
-  if (isolated !== undefined) return isolated
-  const plugIn = await loadPlugIn('checkers', name)
-  // Some names, such as `set`, are both a model and a checker. The checker is used unless a consistency level was
-  // chosen.
-  const chosen =
-    plugIn === undefined || choice.consistency !== undefined
-      ? undefined
-      : chosenCheck(name, plugIn, choice)
-  if (chosen !== undefined) {
-    if (plugIn?.against === undefined) return { [name]: chosen }
-    const isPlain = chosen === plugIn.check
-    return {
-      [name]: isPlain ? await withOthers(name, chosen) : unknownIfVacuous(chosen, defaultModel),
-    }
-  }
-  const model = await loadPlugIn('models', name)
-  if (model === undefined) throw await noModel(name, modelOption(choice))
-  const [option] = Object.keys(choice.options ?? {})
-  if (option !== undefined)
-    throw new OptionError(`--option ${option}: ${name} is a model, and only checkers have options`)
-  return levels(choice.consistency ?? [DEFAULT], chosenModel(model, choice))
+  const { model } = choice
+  return chooseCheckers({ ...choice, model }, await loadOwnModel(model))
 }
 
-/** Applies the chosen options to a checker. */
-const chosenCheck = (
-  name: string,
-  { check, configurable }: CheckerPlugin,
-  { options = {}, initial, initials, failedCas }: CheckerChoice,
-): Checker => {
-  const start = initialStates({ initial, initials })
-  const begins = Object.keys(start).length > 0
-  if (failedCas !== undefined) throw checkerWithoutOption(name, 'failed-cas')
-  if (begins && !configurable?.begins) throw checkerWithoutOption(name, 'initial')
-  const [option] = Object.keys(options)
-  if (option === undefined && !begins) return check
-  if (configurable === undefined)
-    throw new OptionError(`--option ${option}: ${name} has no options`)
-  const values = parseCheckerOptions(configurable.options, options)
-  return applyOption('initial', () => configurable.configure(values, start))
-}
+/** Whether `--model` names a file. No built-in name has a dot. */
+const isModelFile = (name: string): boolean => /[./\\]/.test(name)
 
-const parseCheckerOptions = (declared: OptionDeclarations, given: OptionTexts): DeclaredValues => {
+/** The model that a user's file exports; undefined for the name of a built-in one. @throws OptionError */
+const loadOwnModel = async (name: string): Promise<Model | undefined> => {
+  if (!isModelFile(name)) return undefined
+  const { importFile } = await import('./user-file.ts')
+  const { adaptModel } = await import('./own-model.ts')
   try {
-    return parseOptions(declared, given)
+    return adaptModel((await importFile(name)).default, { place: name, isForFiles: true })
   } catch (error) {
     throw error instanceof UsageError ? new OptionError(error.message) : error
   }
-}
-
-/**
- * Selects transaction checkers at isolation levels. `all` reports the strongest level that the history satisfies.
- * Undefined if the name is not a transaction checker, or no isolation option was chosen.
- */
-const selectIsolationCheckers = async (
-  name: string,
-  choice: CheckerChoice,
-): Promise<Readonly<Record<string, Checker>> | undefined> => {
-  const isolation = (await loadPlugIn('checkers', name))?.isolation
-  const { consistency, versionOrder = [], tolerate, hasRealTime = true } = choice
-  if (isolation === undefined) {
-    if (tolerate !== undefined)
-      throw new OptionError(`--tolerate: only for list-append and rw-register, not for ${name}`)
-    if (versionOrder.length === 0) return undefined
-    throw new OptionError(`--version-order: ${name} does not infer a version order`)
-  }
-  const wrong = versionOrder.find((source) => !isolation.sources.includes(source))
-  if (wrong !== undefined)
-    throw new OptionError(
-      isolation.sources.length === 0
-        ? `--version-order: not needed, because the reads of ${name} contain the version order`
-        : `unknown version order ${JSON.stringify(wrong)}${suggestion(wrong, isolation.sources)}`,
-    )
-  const unknown = tolerate?.find(
-    (type) => !isolation.anomalies.includes(type.replace(/-(process|realtime)$/, '')),
-  )
-  if (unknown !== undefined)
-    throw new OptionError(
-      `--tolerate: unknown anomaly ${JSON.stringify(unknown)}${suggestion(unknown, isolation.anomalies)}`,
-    )
-  if (choice.failedCas !== undefined) return undefined
-  const levels = (consistency ?? [ALL]).map((level) => {
-    const at = level !== ALL ? level : hasRealTime ? STRONGEST : STRONGEST_ISOLATION
-    const checker = applyOption('initial', () =>
-      isolation.at(at, versionOrder, { ...initialStates(choice), ...(tolerate && { tolerate }) }),
-    )
-    if (checker === undefined)
-      throw new OptionError(
-        `unknown consistency ${JSON.stringify(level)}${suggestion(level, [...isolation.levels, ALL])}`,
-      )
-    const title = consistency === undefined ? name : level === ALL ? SPECTRUM : level
-    return [title, hasRealTime ? checker : hideRealTime(checker)] as const
-  })
-  return Object.fromEntries(levels)
 }
 
 /** Whether the choice needs the transaction checker instead of the model for the same registers. */
@@ -182,129 +97,7 @@ export const selectModel = async (input: JudgeInput, history: History): Promise<
   const choice =
     asked?.model === undefined ? { ...inferModel(input.path, history), ...asked } : asked
   const { model: name = 'register' } = choice
-  const model = await loadPlugIn('models', name)
+  const model = (await loadOwnModel(name)) ?? (await loadPlugIn('models', name))
   if (model === undefined) throw await noModel(name, 'witness')
   return chosenModel(model, choice)
-}
-
-/** The error for a name that is not a model. */
-const noModel = async (name: string, option: string | undefined): Promise<OptionError> => {
-  const checkers = await loadPlugIns('checkers')
-  if (checkers.has(name)) return checkerWithoutOption(name, option)
-  const known = [...(await loadPlugIns('models')).keys(), ...checkers.keys()]
-  return new OptionError(`unknown model ${JSON.stringify(name)}${suggestion(name, known)}`)
-}
-
-const checkerWithoutOption = (name: string, option: string | undefined): OptionError =>
-  new OptionError(`--${option}: only works with models, and ${name} is a checker`)
-
-/** The first given option that only works with models. */
-const modelOption = ({
-  consistency,
-  failedCas,
-  initial,
-  initials,
-}: { readonly [option in keyof CheckerChoice]: CheckerChoice[option] | undefined }):
-  | string
-  | undefined => {
-  if (consistency !== undefined) return 'consistency'
-  if (failedCas !== undefined) return 'failed-cas'
-  return (initial ?? initials) === undefined ? undefined : 'initial'
-}
-
-/** Applies the chosen settings to a model. */
-const chosenModel = (model: Model, { failedCas, initial, initials }: CheckerChoice): Model => {
-  if (failedCas === undefined && initial === undefined && initials === undefined) return model
-  return applyOption(failedCas === undefined ? 'initial' : 'failed-cas', () =>
-    configureModel(model, {
-      ...defined({ failedCas }),
-      ...initialStates({ initial, initials }),
-    }),
-  )
-}
-
-/** The initial state, in the format of models and checkers. */
-const initialStates = ({
-  initial,
-  initials,
-}: {
-  readonly [option in 'initial' | 'initials']?: CheckerChoice[option] | undefined
-}) => ({
-  ...(initial === undefined ? {} : { initial: initial.value }),
-  ...(initials === undefined ? {} : { initials }),
-})
-
-/** Applies an option to a model or checker. @throws OptionError for an invalid value */
-const applyOption = <T>(option: string, make: () => T): T => {
-  try {
-    return make()
-  } catch (error) {
-    if (!(error instanceof NotInModel)) throw error
-    throw new OptionError(`--${option}: ${error.message}`)
-  }
-}
-
-/** A checker for each consistency level; `all` means the whole spectrum. */
-const levels = async (
-  names: readonly string[],
-  model: Model,
-): Promise<Readonly<Record<string, Checker>>> => {
-  if (names.includes(ALL)) return everyLevel(model)
-  const checkers = await Promise.all(
-    names.map(async (name) => {
-      const level = await against(name, model)
-      if (typeof level === 'function') return [name, level] as const
-      throw new OptionError(level ?? (await unknownLevel(name)))
-    }),
-  )
-  return Object.fromEntries(checkers)
-}
-
-/** The name for all levels in `--consistency`, and the checker for it. */
-const ALL = 'all'
-const SPECTRUM = 'spectrum'
-const DEFAULT = 'linearizable'
-/** The model of a level that is chosen as `--model`. */
-const defaultModel = casRegister as Model
-/** The isolation level that implies all others. */
-const STRONGEST = 'strict-serializable'
-
-const everyLevel = async (model: Model): Promise<Readonly<Record<string, Checker>>> => {
-  const spectrum = await against(SPECTRUM, model)
-  if (typeof spectrum === 'function') return { [SPECTRUM]: spectrum }
-  const levels = [...(await loadPlugIns('checkers'))].flatMap(([name, plugIn]) => {
-    const level = plugIn.against?.(model)
-    return typeof level === 'function' ? [[name, unknownIfVacuous(level, model)] as const] : []
-  })
-  return Object.fromEntries(levels)
-}
-
-/** The level's checker for the model, or the reason why there is none; undefined if this is not a level. */
-const against = async (name: string, model: Model): Promise<Checker | string | undefined> => {
-  const level = (await loadPlugIn('checkers', name))?.against?.(model)
-  if (typeof level === 'string') return `--consistency ${name}: ${level}`
-  return level && withOthers(name, level, model)
-}
-
-/**
- * Combines a level's checker with those of other levels, which may decide a case that it cannot. Reports vacuous
- * histories as unknown.
- */
-const withOthers = async (name: string, level: Checker, model = defaultModel): Promise<Checker> => {
-  // These two levels gain nothing from the others, and most checks use them, so loading the others would only cost
-  // time.
-  if (name === DEFAULT || name === SPECTRUM) return unknownIfVacuous(level, model)
-  const { atLevel } = await import('../../checkers/weak-consistency/spectrum/at-level.ts')
-  return unknownIfVacuous(atLevel(name, level, model), model)
-}
-
-const unknownLevel = async (name: string): Promise<string> => {
-  const checkers = await loadPlugIns('checkers')
-  const known = [...checkers].filter(([, { against }]) => against !== undefined)
-  const names = [...known.map(([name]) => name), ALL]
-  if (checkers.has(name))
-    return `--consistency ${name}: ${name} is a checker, not a consistency level`
-  if ([...checkers.values()].some(({ isolation }) => isolation?.at(name, []) !== undefined))
-    return `--consistency ${name}: an isolation level, which only works with --model list-append or rw-register`
-  return `unknown consistency ${JSON.stringify(name)}${suggestion(name, names)}`
 }

@@ -43,6 +43,7 @@ const extension = extname(import.meta.filename)
 /** Resolves the exports of the package `schism` to the modules that run here. */
 export const findOwnModule = (name: string): string | undefined => {
   if (name === 'schism') return join(root, `harness/index${extension}`)
+  if (name === 'schism/check') return join(root, `harness/library/check/index${extension}`)
   if (name === 'schism/generators') return join(root, `harness/generators/index${extension}`)
   const [, folder, file] = /^schism\/(workloads|checkers|protocols)\/([\w/-]+)$/.exec(name) ?? []
   if (folder === undefined) return undefined

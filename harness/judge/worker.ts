@@ -14,6 +14,7 @@ import { messageOf } from '../errors.ts'
 import type { Activity } from './activity.ts'
 import { findWeakerModel, noteAssumptions } from './assumptions.ts'
 import { compareWithStored, type Rechecked } from './check-again.ts'
+import { OptionError } from './choose.ts'
 import { explainViolation } from './explanation.ts'
 import { describeInference } from './infer-model.ts'
 import {
@@ -28,7 +29,7 @@ import { describeDefaults } from './no-real-time.ts'
 import { findLogNotes } from './node-logs.ts'
 import { judgeHistory, withNotes, withReasons } from './record.ts'
 import type { ReportText } from './report.ts'
-import { OptionError, selectCheckers, selectModel, withModel } from './select.ts'
+import { selectCheckers, selectModel, withModel } from './select.ts'
 
 export interface JudgeTask {
   readonly input: JudgeInput

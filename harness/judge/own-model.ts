@@ -1,0 +1,230 @@
+/**
+ * A user's model: an initial state and a step function. `adaptModel` turns it into the model that the checkers need. It
+ * gives each step fresh copies, so a step may change its state in place.
+ */
+import type { Key } from '../../checkers/core/history/history.ts'
+import {
+  copyValue,
+  formatValue,
+  fromRecordable,
+  type JsValue,
+  UncomparableValue,
+} from '../../checkers/core/js-values.ts'
+import type { Model as CheckerModel, Recorded } from '../../checkers/core/model.ts'
+import { messageOf, UsageError } from '../errors.ts'
+import { suggestion } from '../suggestion.ts'
+
+/** A call as a model sees it. */
+export interface ModelCall<F extends string = string, Value = unknown, Result = unknown> {
+  /** The name of the operation. */
+  readonly f: F
+  /** The argument; a list if there are several, undefined if there is none. */
+  readonly value: Value
+  readonly key?: Key
+  /** What the call returned. Most models do not need it: they say what it must be. */
+  readonly result: Result | undefined
+  /** False if the call has no known outcome. Then `result` is undefined, and the model's result is not compared. */
+  readonly hasResult: boolean
+}
+
+/** The state after a call, and what the call must return. Without `result`, it must return nothing. */
+export interface Step<State> {
+  readonly state: State
+  readonly result?: unknown
+}
+
+/** How an object behaves if one caller uses it at a time. Only `init` and `step` are needed. */
+export interface Model<State = unknown, Call extends ModelCall = ModelCall> {
+  /** The state before the first call. */
+  readonly init: State
+  /**
+   * What a call does in a state, or `false` if it cannot complete there, like `acquire` of a held lock. The checker tries
+   * many orders, so `step` must be deterministic and must not throw. It may change the state in place.
+   */
+  step(state: NoInfer<State>, call: Call): Step<NoInfer<State>> | false
+  /** Hint: operations that never change the state. The search gets faster, and proofs get shorter. */
+  readonly readOnly?: readonly Call['f'][]
+  /** Hint: calls with different keys use independent objects, which each begin as `init`. The search gets much faster. */
+  partition?(call: Call): Key | undefined
+  /** Hint: equal states have equal keys. With it, states are not copied, so `step` must not change them in place. */
+  stateKey?(state: NoInfer<State>): string | number
+}
+
+/** The result of a call that was still waiting at the end. That is correct only where `step` returns false. */
+export const BLOCKED: JsValue = { $js: 'never returned' }
+
+interface Operation {
+  readonly recorded: Recorded
+  /** `deposit(5)` */
+  readonly call: string
+  /** The text of the result; undefined if the outcome is unknown. */
+  readonly result: string | undefined
+}
+
+interface KeyedState {
+  readonly value: unknown
+  readonly key: string
+}
+
+export interface AdaptOptions {
+  /** Begins each message: the file of the model. */
+  readonly place?: string
+  /** JSON has no undefined, and Jepsen repeats the argument of a write as its result. */
+  readonly isForFiles?: boolean
+}
+
+/** @throws UsageError if the model is malformed. Its steps throw one if they misbehave. */
+export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerModel => {
+  const stepper = new Stepper(given, options)
+  const { model } = stepper
+  const readOnly = new Set(model.readOnly)
+  const pure = (op: Operation): boolean => readOnly.has(op.recorded.f) || op.result === BLOCKED.$js
+  const adapted: CheckerModel<KeyedState, Operation> = {
+    name: options.place ?? 'of the test',
+    summary: "a user's model",
+    init: stepper.guard('init', () => stepper.withKey(copyValue(model.init))),
+    operation: (recorded) => {
+      if (recorded.outcome === 'fail') return undefined
+      const result = recorded.outcome === 'ok' ? stepper.format(recorded.result) : undefined
+      return { recorded, call: formatCall(recorded), result }
+    },
+    step: (state, op) => {
+      const step = stepper.step(state, op)
+      if (op.result === BLOCKED.$js) return step === false ? state : undefined
+      if (step === false || !step.isAsRecorded) return undefined
+      if (pure(op) && step.after.key !== state.key)
+        throw stepper.refuse(`readOnly lists ${op.recorded.f}, but ${op.call} changed the state`)
+      return step.after
+    },
+    pure,
+    stateKey: ({ key }) => key,
+    opKey: ({ recorded, result }) =>
+      JSON.stringify([
+        recorded.f,
+        recorded.key,
+        formatValue(recorded.value, 'kept'),
+        result ?? null,
+      ]),
+    ...(model.partition && { partition: (op) => stepper.partition(op) }),
+    describe: ({ call, result }) => `called ${call}${describeResult(result)}`,
+    describeExpected: (state, op) => {
+      const step = stepper.step(state, op)
+      const where = `in the state ${shorten(state.key)}, the model`
+      if (step === false) return `${where} does not allow ${op.call}`
+      if (op.result === BLOCKED.$js) return `${where} lets ${op.call} return`
+      const expected = step.expected === 'undefined' ? 'no result' : shorten(step.expected)
+      return `${where} expects ${expected} from ${op.call}`
+    },
+  }
+  return adapted as CheckerModel
+}
+
+/** `deposit(5)`, or `write(x, 5)` for a call with a key. */
+export const formatCall = ({ f, key, value }: Pick<Recorded, 'f' | 'key' | 'value'>): string => {
+  const texts = [key, value == null ? undefined : shorten(formatValue(value))]
+  return `${f}(${texts.filter((text) => text !== undefined).join(', ')})`
+}
+
+const describeResult = (result: string | undefined): string => {
+  if (result === BLOCKED.$js) return ', which never returned, and still waited'
+  return result === undefined || result === 'undefined' ? '' : ` and got ${shorten(result)}`
+}
+
+export const shorten = (text: string): string =>
+  text.length <= 100 ? text : `${text.slice(0, 70)}…${text.slice(-26)}`
+
+const MEMBERS = ['init', 'step', 'readOnly', 'partition', 'stateKey']
+
+/** Calls the user's functions, and turns their mistakes into errors that name the call. */
+class Stepper {
+  readonly model: Model
+
+  constructor(
+    given: unknown,
+    private readonly options: AdaptOptions,
+  ) {
+    const model = Object(given) as Model
+    if (typeof model.step !== 'function' || !('init' in model))
+      throw this.refuse('expected { init, step }: an initial state and a step function')
+    const unknown = Object.keys(model).find((name) => !MEMBERS.includes(name))
+    if (unknown !== undefined)
+      throw this.refuse(`unknown member ${unknown}${suggestion(unknown, MEMBERS)}`)
+    if (model.readOnly !== undefined && !Array.isArray(model.readOnly))
+      throw this.refuse('readOnly: expected a list of names of operations')
+    this.model = model
+  }
+
+  step(state: KeyedState, op: Operation) {
+    return this.guard(`step of ${op.call} in the state ${shorten(state.key)}`, () => {
+      const before = this.model.stateKey ? state.value : copyValue(state.value)
+      const step = this.model.step(before, toCall(op))
+      // Hidden content is shared between copies.
+      if (this.withKey(state.value).key !== state.key)
+        throw new Error('it changed a state in place that cannot be copied; return a new state')
+      if (step === false) return false
+      requireStep(step)
+      const expected = this.format(step.result)
+      const isEcho =
+        this.options.isForFiles &&
+        !('result' in step) &&
+        op.result === this.format(op.recorded.value)
+      const isAsRecorded = op.result === undefined || op.result === expected || isEcho
+      return { after: this.withKey(step.state), expected, isAsRecorded }
+    })
+  }
+
+  partition(op: Operation): Key {
+    return this.guard(`partition of ${op.call}`, () => {
+      const key = this.model.partition!(toCall(op))
+      if (typeof key === 'string' || typeof key === 'number') return key
+      throw new Error(`it returned ${formatValue(key)}, expected a text or a number for every call`)
+    })
+  }
+
+  /** The order of entries is part of a state: a model of an LRU cache depends on it. */
+  withKey(value: unknown): KeyedState {
+    const key = this.model.stateKey ? this.model.stateKey(value) : value
+    return { value, key: formatValue(key, 'kept') }
+  }
+
+  format(result: unknown): string {
+    return formatValue(this.options.isForFiles ? (result ?? undefined) : result)
+  }
+
+  guard<T>(what: string, work: () => T): T {
+    try {
+      return work()
+    } catch (error) {
+      const isState = error instanceof UncomparableValue && what === 'init'
+      const hint = isState ? ', or give the model a stateKey' : ''
+      throw this.refuse(`${what}: ${messageOf(error)}${hint}`, error)
+    }
+  }
+
+  refuse(problem: string, cause?: unknown): UsageError {
+    return new UsageError(`${this.options.place ?? 'model'}: ${problem}`, { cause })
+  }
+}
+
+const toCall = ({ recorded: { f, key, value, result }, result: text }: Operation) => {
+  const hasResult = text !== undefined && text !== BLOCKED.$js
+  return {
+    f,
+    value: fromRecordable(value),
+    ...(key === undefined ? {} : { key }),
+    hasResult,
+    // A result from a file may be only a text, which suffices unless the model asks for it.
+    get result() {
+      return hasResult ? fromRecordable(result) : undefined
+    },
+  }
+}
+
+const requireStep = (step: unknown): void => {
+  if (typeof (step as Partial<Promise<unknown>> | undefined)?.then === 'function')
+    throw new Error('it returned a promise; a step must not be async')
+  const names = typeof step === 'object' && step !== null ? Object.keys(step) : []
+  if (names.includes('state') && names.every((name) => name === 'state' || name === 'result'))
+    return
+  throw new Error(`it returned ${shorten(formatValue(step))}, expected { state, result } or false`)
+}

@@ -1,0 +1,158 @@
+/** Turns the options of a check into a function that judges histories, with the checkers that `schism check` would use. */
+import type { Checker } from '../../../checkers/core/checker.ts'
+import type { History } from '../../../checkers/core/history/history.ts'
+import { isJsValue, toRecordable } from '../../../checkers/core/js-values.ts'
+import { stats } from '../../../checkers/run/stats.ts'
+import type { ConsistencyModel, IsolationLevel } from '../../../checkers/shared/promises.ts'
+import { defined } from '../../../results/defined.ts'
+import type { VerdictRecord } from '../../../results/run.ts'
+import { UsageError } from '../../errors.ts'
+import { chooseCheckers, OptionError } from '../../judge/choose.ts'
+import type { CheckerChoice } from '../../judge/input.ts'
+import { DEFAULT_CHECK_LIMITS, startLimits } from '../../judge/limits.ts'
+import { CONSISTENCY_LEVELS } from '../../judge/no-real-time.ts'
+import { adaptModel, type Model, type ModelCall } from '../../judge/own-model.ts'
+import { judgeHistory, withReasons } from '../../judge/record.ts'
+import type { ModelName } from '../../plugin/names.ts'
+import { suggestion } from '../../suggestion.ts'
+import { type Anonymous, type Recording, readHistory } from './read-history.ts'
+
+/** `docs/checkers.md` and `docs/transactions.md` list all levels. */
+export type Level = ConsistencyModel | IsolationLevel | 'all' | (string & {})
+
+/** The options of `schism check`. */
+export interface CheckOptions<State = unknown, Call extends ModelCall = ModelCall> {
+  /** Your own model, or the name of a built-in model or checker. */
+  readonly model: Model<State, Call> | ModelName
+  /** Default: `linearizable` for a model, `strict-serializable` for transactions. */
+  readonly consistency?: Level | readonly Level[]
+  /** The state of each key of a built-in model before the first call. */
+  readonly initial?: unknown
+  /** The options of a checker, as `schism list` shows them. */
+  readonly options?: Readonly<Record<string, string | number | boolean>>
+  /** Anomalies of transactions that are no violation, such as `G2-item`. */
+  readonly tolerate?: readonly string[]
+  /** What `rw-register` may use to infer the order of writes. */
+  readonly versionOrder?: readonly ('wfr-keys' | 'sequential-keys' | 'linearizable-keys')[]
+  /** `drop`: a compare-and-set that failed says nothing about the value. */
+  readonly failedCas?: 'observe' | 'drop'
+  /** After this time the outcome is unknown. The check blocks the thread meanwhile. Default: 60,000. */
+  readonly timeoutMs?: number
+  /** Where an assertion that fails saves its report; `false` saves none. Default: `results/runs`. */
+  readonly store?: string | false
+}
+
+const OPTION_NAMES: readonly (keyof CheckOptions)[] = [
+  'model',
+  'consistency',
+  'initial',
+  'options',
+  'tolerate',
+  'versionOrder',
+  'failedCas',
+  'timeoutMs',
+  'store',
+]
+
+export interface Judged {
+  readonly history: History
+  readonly verdict: VerdictRecord
+}
+
+/** @throws UsageError for options that fit no history. The function throws one for a bad history or model. */
+export const prepareCheck = async (
+  options: CheckOptions,
+): Promise<(recording: Recording) => Judged> => {
+  refuseUnknownOptions(options, OPTION_NAMES)
+  const { model, timeoutMs = DEFAULT_CHECK_LIMITS.timeoutMs } = options
+  if (!(timeoutMs > 0))
+    throw new UsageError(`timeoutMs: expected a positive number, found ${timeoutMs}`)
+  const choice = toChoice(options)
+  const own = typeof model === 'string' ? undefined : adaptModel(model)
+  const checkers = await chooseCheckers(choice, own).catch((error: unknown) => {
+    throw error instanceof OptionError ? new UsageError(toOptionNames(error.message)) : error
+  })
+  const anonymous = decideAnonymous(choice, checkers)
+  return (recording) => {
+    const history = readHistory(recording, anonymous)
+    if (Object.values(checkers).some((check) => check.model === undefined))
+      refuseCollections(history, choice.model)
+    const limits = startLimits({ ...DEFAULT_CHECK_LIMITS, timeoutMs })
+    return { history, verdict: judgeHistory('history', history, checkers, limits) }
+  }
+}
+
+/** A method that always throws leaves only unknown outcomes, which every model allows. */
+export const requireSuccesses = ({ history, verdict }: Judged): Judged => {
+  const counted = stats()(history, startLimits(DEFAULT_CHECK_LIMITS))
+  if (verdict.valid === false || counted.valid !== 'unknown' || history.length === 0)
+    return { history, verdict }
+  const f = history.fs.find((name) => counted.stats?.[`ok.${name}`] === 0)
+  const error = [...history].find((event) => event.f === f && event.error !== undefined)?.error
+  const why = error === undefined ? 'was it awaited?' : `the first error was: ${error}`
+  const reason = {
+    code: 'too-few-operations',
+    message: `no call of ${f} succeeded; ${why}`,
+  } as const
+  if (f === undefined) return { history, verdict }
+  return { history, verdict: withReasons({ ...verdict, valid: 'unknown' }, [reason]) }
+}
+
+/** A misspelled option would silently check something else. */
+export const refuseUnknownOptions = (options: object, known: readonly string[]): void => {
+  if (typeof options !== 'object' || options === null)
+    throw new UsageError("options: expected an object such as { model: 'register' }")
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown !== undefined)
+    throw new UsageError(`unknown option ${unknown}${suggestion(unknown, known)}`)
+}
+
+const toChoice = (given: CheckOptions): CheckerChoice & { readonly model: string } => {
+  const { model, consistency, initial, options = {}, tolerate, versionOrder, failedCas } = given
+  const levels = consistency === undefined ? undefined : [consistency].flat()
+  if (levels?.length === 0) throw new UsageError('consistency: expected at least one level')
+  return {
+    model: typeof model === 'string' ? model : 'your model',
+    options: Object.fromEntries(Object.entries(options).map(([name, value]) => [name, `${value}`])),
+    ...defined({ consistency: levels, tolerate, versionOrder, failedCas }),
+    ...(initial === undefined ? {} : { initial: { value: toRecordable(initial) } }),
+  }
+}
+
+/** `--failed-cas` becomes `failedCas`. */
+const toOptionNames = (message: string): string =>
+  message.replaceAll(/--([a-z-]+)/g, (_, name: string) =>
+    name.replaceAll(/-(.)/g, (__, letter: string) => letter.toUpperCase()),
+  )
+
+/** Models and checkers that ask who made a call. */
+const WITH_CLIENTS = [
+  'mutex',
+  'lock',
+  'reentrant-lock',
+  'lock-safety',
+  'log',
+  'watch',
+  'watch-order',
+  'broadcast',
+]
+
+const decideAnonymous = (
+  { model, consistency = [] }: CheckerChoice & { readonly model: string },
+  checkers: Readonly<Record<string, Checker>>,
+): Anonymous => {
+  const refused = [model, ...consistency].find(
+    (name) => [...WITH_CLIENTS, ...CONSISTENCY_LEVELS].includes(name) || name.includes('session'),
+  )
+  if (refused !== undefined) return { refused }
+  return Object.keys(checkers).join() === 'linearizable' ? 'shared' : 'single'
+}
+
+/** A checker that expects a list of elements or a table of balances would take a `Set` or `Map` for a wrong answer. */
+const refuseCollections = (history: History, checker: string): void => {
+  for (const { f, value, index } of history)
+    if (isJsValue(value) && /^(Set|Map) /.test(value.$js))
+      throw new UsageError(
+        `event ${index}: ${f} has a ${value.$js.slice(0, 3)}, but ${checker} expects a list or a plain object: use [...set] or Object.fromEntries(map)`,
+      )
+}

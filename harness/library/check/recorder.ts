@@ -1,0 +1,224 @@
+/** Records the calls of a test as a history. */
+import type { EventInput, Key } from '../../../checkers/core/history/history.ts'
+import { toRecordable, UncomparableValue } from '../../../checkers/core/js-values.ts'
+import { monotonicMs } from '../../clock.ts'
+import { messageOf, UsageError } from '../../errors.ts'
+
+/** What was asked for. */
+export interface RecordedCall {
+  /** The name of the operation. */
+  readonly f: string
+  /** Its argument. */
+  readonly value?: unknown
+  /** The object that it concerns. Built-in models check each key separately. */
+  readonly key?: Key
+}
+
+/**
+ * What an error says about a call.
+ * - `unknown`: it may have happened, or may still happen. That is right for timeouts and broken connections.
+ * - `failed`: it certainly did not happen.
+ * - `result`: the error is its answer, and the model must expect it: `result: new RangeError('too much')`.
+ */
+export type ErrorOutcome = 'unknown' | 'failed' | 'result'
+
+export interface RecorderOptions {
+  /** Default: `unknown`, which can never cause a false alarm; but `failed` for schism's `DefiniteError`. */
+  readonly errors?: ErrorOutcome | ((error: unknown, call: RecordedCall) => ErrorOutcome)
+}
+
+/** The methods of an object, each returning a promise. */
+export type AsyncMethods<T> = {
+  [F in keyof T as T[F] extends (...args: never) => unknown ? F : never]: T[F] extends (
+    ...args: infer Args
+  ) => infer Result
+    ? (...args: Args) => Promise<Awaited<Result>>
+    : never
+}
+
+export interface Caller {
+  /** Records the start of a call, runs it, and records its end. Returns or throws what `run` does. */
+  record<T>(call: RecordedCall, run: () => T | PromiseLike<T>): Promise<T>
+  /**
+   * Records each call of a method: `f` is its name, and `value` its argument, or the list of them if there are several.
+   * Calls of the object to itself are not recorded.
+   */
+  wrap<T extends object>(object: T): AsyncMethods<T>
+}
+
+export interface Recorder extends Caller {
+  /**
+   * A caller that makes one call at a time: a session, a connection, the owner of a lock. Levels such as `sequential`
+   * and `causal` promise something about the order of each client's calls, so they need clients.
+   */
+  client(): Caller
+  /** The events so far. `process` is absent for a call that no client made. @throws UsageError if a call could not be recorded */
+  events(): readonly RecordedEvent[]
+}
+
+/** The start or the end of a call. */
+export interface RecordedEvent extends RecordedCall {
+  readonly type: EventInput['type']
+  /** The number of the call, which its start and its end share. */
+  readonly call: number
+  readonly process?: number
+  /** Since the recorder was made, ns. */
+  readonly time: number
+  readonly error?: string
+}
+
+/**
+ * Makes a recorder: it notes when each asynchronous call starts and ends, and what it returns. Values are copied at that
+ * moment, so later changes do not affect the history. A value that cannot be compared, such as a function, makes the
+ * call and every later check throw a `UsageError`.
+ *
+ * @example
+ * ```ts
+ * import { assertLinearizable, recorder } from 'schism/check'
+ *
+ * const store = new Map<string, number>()
+ * const history = recorder()
+ * await Promise.all([
+ *   history.record({ f: 'write', key: 'x', value: 1 }, async () => void store.set('x', 1)),
+ *   history.record({ f: 'read', key: 'x' }, async () => store.get('x')),
+ * ])
+ * await assertLinearizable(history, 'register')
+ * ```
+ */
+export const recorder = (options: RecorderOptions = {}): Recorder => {
+  const log = new EventLog(options)
+  return {
+    ...makeCaller((call, run) => log.record(call, run)),
+    client: () => {
+      const client = { process: log.nextProcess(), isBusy: false }
+      return makeCaller((call, run) => log.record(call, run, client))
+    },
+    events: () => log.read(),
+  }
+}
+
+const makeCaller = (record: Caller['record']): Caller => ({
+  record,
+  wrap: (object) =>
+    wrapMethods(object, (f, args, run) => record({ f, value: valueOfArguments(args) }, run)),
+})
+
+export const valueOfArguments = (args: readonly unknown[]): unknown =>
+  args.length <= 1 ? args[0] : args
+
+/** An object whose methods go through `around`. The proxy has an empty target, because that of a frozen object must not lie. */
+export const wrapMethods = <T extends object>(
+  object: T,
+  around: (name: string, args: readonly unknown[], run: () => unknown) => Promise<unknown>,
+): AsyncMethods<T> =>
+  new Proxy({} as AsyncMethods<T>, {
+    has: (_, name) => name in object,
+    get: (_, name) => {
+      const member: unknown = Reflect.get(object, name)
+      if (typeof member !== 'function' || name === 'constructor') return member
+      if (typeof name === 'symbol' || name in Object.prototype) return member.bind(object)
+      return (...args: unknown[]) => around(name, args, () => member.apply(object, args))
+    },
+  })
+
+interface Client {
+  process: number
+  isBusy: boolean
+}
+
+class EventLog {
+  private readonly events: RecordedEvent[] = []
+  private readonly startMs = monotonicMs()
+  private processes = 0
+  private calls = 0
+  /** The test may swallow the error of a call, so the check throws it again. */
+  private problem: UsageError | undefined
+
+  constructor(private readonly options: RecorderOptions) {}
+
+  nextProcess(): number {
+    return this.processes++
+  }
+
+  read(): readonly RecordedEvent[] {
+    if (this.problem !== undefined) throw this.problem
+    return [...this.events]
+  }
+
+  async record<T>(asked: RecordedCall, run: () => T | PromiseLike<T>, client?: Client): Promise<T> {
+    this.requireCall(asked, run, client)
+    const { f, key } = asked
+    const value = this.snapshot(`the argument of ${f}`, asked.value)
+    const call = { f, call: this.calls++, ...(key === undefined ? {} : { key }) }
+    const add = (event: Pick<RecordedEvent, 'type' | 'value' | 'error'>): void => {
+      this.add({ ...call, ...event, ...(client && { process: client.process }) })
+      if (client === undefined) return
+      client.isBusy = event.type === 'invoke'
+      // The call may still happen, so the client's later calls are not ordered after it.
+      if (event.type === 'info') client.process = this.nextProcess()
+    }
+    const addResult = (result: unknown): void =>
+      add({ type: 'ok', value: this.snapshot(`the result of ${f}`, result) })
+    add({ type: 'invoke', value })
+    let result: T
+    try {
+      result = await run()
+    } catch (error) {
+      const outcome = this.classify(error, asked)
+      if (outcome === 'result') addResult(error)
+      else add({ type: outcome === 'failed' ? 'fail' : 'info', value, error: messageOf(error) })
+      throw error
+    }
+    addResult(result)
+    return result
+  }
+
+  private requireCall(call: RecordedCall, run: unknown, client: Client | undefined): void {
+    if (typeof call?.f !== 'string')
+      throw this.refuse(
+        "record: expected a call such as { f: 'write', value: 1 } as the first argument",
+      )
+    // A promise has begun already, so its start would be recorded too late.
+    if (typeof run !== 'function')
+      throw this.refuse(
+        `record ${call.f}: expected a function that makes the call, such as () => db.get()`,
+      )
+    if (!['undefined', 'string', 'number'].includes(typeof call.key))
+      throw this.refuse(
+        `the key of ${call.f}: expected a text or a number, found ${typeof call.key}`,
+      )
+    if (client?.isBusy)
+      throw this.refuse(
+        `a client began ${call.f} during another call: await each call, or use more clients`,
+      )
+  }
+
+  private add(event: Omit<RecordedEvent, 'time'>): void {
+    // Fake timers can set the clock back.
+    const now = Math.round((monotonicMs() - this.startMs) * 1e6)
+    this.events.push({ ...event, time: Math.max(now, this.events.at(-1)?.time ?? 0) })
+  }
+
+  private classify(error: unknown, call: RecordedCall): ErrorOutcome {
+    const { errors } = this.options
+    // By name, because a CommonJS test has its own copy of the class.
+    if (errors === undefined) return Object(error).name === 'DefiniteError' ? 'failed' : 'unknown'
+    const outcome = typeof errors === 'function' ? errors(error, call) : errors
+    if (['unknown', 'failed', 'result'].includes(outcome)) return outcome
+    throw this.refuse(`errors: expected unknown, failed or result, found ${String(outcome)}`)
+  }
+
+  private snapshot(what: string, value: unknown): unknown {
+    try {
+      return toRecordable(value)
+    } catch (error) {
+      throw error instanceof UncomparableValue ? this.refuse(`${what}: ${error.message}`) : error
+    }
+  }
+
+  private refuse(message: string): UsageError {
+    const error = new UsageError(message)
+    this.problem ??= error
+    return error
+  }
+}

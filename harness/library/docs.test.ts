@@ -1,0 +1,68 @@
+/** Runs the examples of docs/library.md in a project of their own, against the built package. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { afterAll, expect, test } from 'vitest'
+
+const root = join(import.meta.dirname, '../..')
+const page = readFileSync(join(root, 'docs/library.md'), 'utf8')
+
+const project = mkdtempSync(join(tmpdir(), 'schism-library-docs-'))
+afterAll(() => rmSync(project, { recursive: true }))
+mkdirSync(join(project, 'node_modules'))
+symlinkSync(root, join(project, 'node_modules/schism'))
+for (const name of ['vitest', 'fast-check', '@types'])
+  symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name))
+writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
+const examples = [...page.matchAll(/```ts\n\/\/ (\S+)\n([\s\S]*?)```/g)]
+for (const [, name, text] of examples) writeFileSync(join(project, name!), text!)
+
+const run = (command: string, ...args: string[]) =>
+  execa(command, args, {
+    cwd: project,
+    localDir: root,
+    preferLocal: true,
+    reject: false,
+    all: true,
+  })
+
+test('the examples compile under strict TypeScript', async () => {
+  const options = '--strict --noEmit --skipLibCheck --module nodenext --target es2022'.split(' ')
+  const { all, exitCode } = await run('tsc', ...options, ...examples.map(([, name]) => name!))
+  expect([all, exitCode]).toEqual(['', 0])
+})
+
+test('the race fails with the output that the page shows, and the other examples pass', async () => {
+  const { stdout } = await run(
+    'vitest',
+    'run',
+    '--reporter=json',
+    '--testTimeout=120000',
+    '--no-isolate',
+  )
+  const { numPassedTests, testResults } = JSON.parse(stdout) as {
+    numPassedTests: number
+    testResults: { assertionResults: { failureMessages: string[] }[] }[]
+  }
+  const failures = testResults.flatMap((file) =>
+    file.assertionResults.flatMap((one) => one.failureMessages),
+  )
+  const [, shown] = /```text\n([\s\S]*?)report: /.exec(page)!
+  expect(failures).toEqual([expect.stringContaining(shown!)])
+  expect(numPassedTests).toBe(2)
+})
+
+test('CommonJS, as Jest has it, gets the matchers and a report', async () => {
+  const script = `
+    globalThis.expect = { extend: (matchers) => Object.assign(expect, matchers) }
+    require('schism/jest')
+    require('schism/races')
+    const history = require('schism/check').recorder()
+    history.record({ f: 'read' }, () => 1)
+      .then(() => expect.toBeLinearizable(history, 'register'))
+      .then(({ message }) => console.log(message()))`
+  writeFileSync(join(project, 'jest.cjs'), script)
+  const { all } = await run(process.execPath, '--no-experimental-require-module', 'jest.cjs')
+  expect(all).toMatch(/^VIOLATION.*\n.*read 1.*\nreport: .*report\.html$/)
+})

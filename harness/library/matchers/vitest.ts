@@ -1,0 +1,25 @@
+/**
+ * `schism/vitest`: importing it adds `toBeLinearizable` and `toBeConsistent` to `expect`, with their types.
+ *
+ * @example
+ * ```ts
+ * import { recorder } from 'schism/check'
+ * import 'schism/vitest'
+ * import { expect } from 'vitest'
+ *
+ * const history = recorder()
+ * await history.record({ f: 'read' }, async () => null)
+ * await expect(history).toBeLinearizable('register')
+ * ```
+ */
+// The declarations keep only this import, and need it to extend the module.
+import 'vitest'
+import { expect } from 'vitest'
+import { type HistoryMatchers, matchers } from './matchers.ts'
+
+expect.extend(matchers)
+
+declare module 'vitest' {
+  // biome-ignore lint/suspicious/noExplicitAny: a declaration must repeat the type parameters of vitest
+  interface Matchers<T = any> extends HistoryMatchers {}
+}

@@ -1,0 +1,10 @@
+/** `schism/races`: finds races in asynchronous code. See `docs/library.md`. */
+export type { Scheduler } from './execute.ts'
+export type { Program, ProgramCall } from './program.ts'
+export {
+  type ArgumentsOf,
+  assertNoRaces,
+  findRaces,
+  type RaceOptions,
+  type RaceResult,
+} from './races.ts'

@@ -1,0 +1,57 @@
+/** Concurrent programs, and how fast-check draws them. As in Lincheck, threads run between a sequential start and end. */
+import fc from 'fast-check'
+import { UsageError } from '../../errors.ts'
+
+export interface ProgramCall {
+  /** The name of a method. */
+  readonly f: string
+  readonly args: readonly unknown[]
+  /** A thread's number from 1. Calls `before` and `after` the threads run alone. */
+  readonly thread: number | 'before' | 'after'
+  /** If false, the call starts as soon as its thread is free, as in `Promise.all`. If true, the scheduler decides when. */
+  readonly isDelayed: boolean
+}
+
+/** The calls of each thread run in the order of the list. One flat list lets the shrinker drop or move any call. */
+export type Program = readonly ProgramCall[]
+
+export type Generators = Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>>
+
+/** @throws UsageError */
+export const drawPrograms = (
+  generators: Generators,
+  threads: number,
+  maxLength: number,
+): fc.Arbitrary<Program> => {
+  const methods = Object.entries(generators ?? {}).map(([f, args]) => {
+    if (!Array.isArray(args) || args.some((arg) => typeof arg?.generate !== 'function'))
+      throw new UsageError(
+        `calls.${f}: expected a list with an arbitrary for each argument, such as [fc.nat()] or []`,
+      )
+    return fc.record({ f: fc.constant(f), args: fc.tuple(...args) })
+  })
+  if (methods.length === 0)
+    throw new UsageError(
+      'calls: expected methods with their arguments, such as { add: [fc.nat()] }',
+    )
+  const numbers = Array.from({ length: threads }, (_, at) => at + 1)
+  const thread = fc.oneof(
+    { weight: 3, arbitrary: fc.constantFrom(...numbers) },
+    { weight: 1, arbitrary: fc.constantFrom('before' as const, 'after' as const) },
+  )
+  const call = fc
+    .tuple(fc.oneof({ withCrossShrink: true }, ...methods), thread, fc.boolean())
+    .map(([method, thread, isDelayed]): ProgramCall => ({ ...method, thread, isDelayed }))
+  return fc.array(call, { minLength: 1, maxLength, size: 'max' })
+}
+
+/** The threads of a program, without empty ones. */
+export const listThreads = (program: Program): readonly ProgramCall['thread'][] => {
+  const rank = (thread: ProgramCall['thread']): number =>
+    thread === 'before' ? 0 : thread === 'after' ? Number.POSITIVE_INFINITY : thread
+  return [...new Set(program.map(({ thread }) => thread))].sort((a, b) => rank(a) - rank(b))
+}
+
+/** As in proofs. The calls before and after the threads belong to process 0. */
+export const nameThread = (thread: ProgramCall['thread']): string =>
+  `process ${typeof thread === 'number' ? thread : 0}`

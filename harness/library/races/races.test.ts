@@ -1,0 +1,167 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { type CallOf, defineModel, type Model } from '../check/index.ts'
+import { assertNoRaces, findRaces, type Scheduler } from './index.ts'
+
+const counter = defineModel({ init: 0, step: (n) => ({ state: n + 1, result: n + 1 }) })
+
+const makeWallet = (scheduler: Scheduler, isSafe: boolean) => {
+  const store = scheduler.wrap(new Map<string, number>())
+  let tail: Promise<unknown> = Promise.resolve()
+  const balance = async () => (await store.get('w')) ?? 0
+  const add = (amount: number) => {
+    const work = async () => {
+      const sum = (await balance()) + amount
+      if (sum < 0) throw new RangeError('too much')
+      await store.set('w', sum)
+      return sum
+    }
+    if (!isSafe) return work()
+    const next = tail.then(work)
+    tail = next.catch(() => {})
+    return next
+  }
+  return { balance, deposit: add, withdraw: (amount: number) => add(-amount) }
+}
+
+const walletModel: Model<number, CallOf<ReturnType<typeof makeWallet>>> = {
+  init: 0,
+  step: (state, call) => {
+    if (call.f === 'balance') return { state, result: state }
+    const sum = state + (call.f === 'deposit' ? call.value : -call.value)
+    return sum < 0 ? { state, result: new RangeError('too much') } : { state: sum, result: sum }
+  },
+}
+
+const searchWallet = (isSafe: boolean, seed: number) => {
+  const amount = fc.integer({ min: 1, max: 50 })
+  return findRaces({
+    create: (scheduler) => makeWallet(scheduler, isSafe),
+    calls: { withdraw: [amount], balance: [], deposit: [amount] },
+    model: walletModel,
+    seed,
+  })
+}
+
+test.each([1, 2, 3])('a lost update shrinks to two deposits of 1 (seed %i)', async (seed) => {
+  const { outcome, program, message } = await searchWallet(false, seed)
+  expect(outcome).toBe('violation')
+  expect(program.map(({ f, args }) => [f, ...args])).toEqual([
+    ['deposit', 1],
+    ['deposit', 1],
+  ])
+  expect(message).toContain('in the state 1, the model expects 2 from deposit(1)')
+  expect(message).toContain('get("w") runs')
+})
+
+test('a seed repeats a search', async () => {
+  expect(await searchWallet(false, 4)).toEqual(await searchWallet(false, 4))
+})
+
+test('with a lock, the wallet has no race', async () => {
+  expect(await searchWallet(true, 1)).toMatchObject({ outcome: 'valid', runs: 1000 })
+})
+
+test('a race between microtasks is found without the scheduler', async () => {
+  const create = () => {
+    let count = 0
+    return {
+      next: async () => {
+        count = (await Promise.resolve(count)) + 1
+        return count
+      },
+    }
+  }
+  const { program } = await findRaces({ create, calls: { next: [] }, model: counter, seed: 1 })
+  expect(program).toHaveLength(2)
+})
+
+const makeLock = (wakesWaiters: boolean) => () => {
+  let isHeld = false
+  const waiters: (() => void)[] = []
+  return {
+    acquire: async () => {
+      if (isHeld) await new Promise<void>((resolve) => waiters.push(resolve))
+      isHeld = true
+    },
+    release: () => {
+      const next = wakesWaiters ? waiters.shift() : undefined
+      if (next === undefined) isHeld = false
+      else next()
+    },
+  }
+}
+
+test('a call may wait for ever only where the model blocks it', async () => {
+  const options = {
+    calls: { acquire: [], release: [] },
+    model: defineModel({
+      init: false,
+      step: (isHeld, { f }) => (f === 'acquire' ? !isHeld && { state: true } : { state: false }),
+    }),
+    programs: 30,
+    schedules: 2,
+    patienceMs: 20,
+    seed: 1,
+  } as const
+  await assertNoRaces({ ...options, create: makeLock(true) })
+  const { anomalies, program } = await findRaces({ ...options, create: makeLock(false) })
+  expect(anomalies[0]).toMatchObject({ type: 'deadlock' })
+  expect(program.map(({ f }) => f).toSorted()).toEqual(['acquire', 'acquire', 'release'])
+})
+
+const searchCounter = (next: (scheduler: Scheduler) => unknown, more = {}) =>
+  findRaces({
+    create: (scheduler) => ({ next: () => next(scheduler) }),
+    calls: { next: [] },
+    model: counter,
+    schedules: 1,
+    patienceMs: 20,
+    ...more,
+  })
+
+test('an object that crashes, answers garbage or hangs fails with one call', async () => {
+  for (const next of [() => JSON.parse('{'), () => 'garbage', () => new Promise(() => {})]) {
+    const { outcome, program } = await searchCounter(next)
+    expect([outcome, program.length]).toEqual(['violation', 1])
+  }
+})
+
+test('an object that spins for ever is unknown', async () => {
+  const spin = async (scheduler: Scheduler) => {
+    for (;;) await scheduler.pause()
+  }
+  const { outcome, message } = await searchCounter(spin)
+  expect([outcome, message]).toEqual(['unknown', expect.stringContaining('after 10000 pauses')])
+})
+
+test('real timers are waited for, and each object is disposed of', async () => {
+  let open = 0
+  await assertNoRaces({
+    create: () => {
+      let count = 0
+      open++
+      return { next: () => new Promise((resolve) => setTimeout(() => resolve(++count), 1)) }
+    },
+    dispose: () => open--,
+    calls: { next: [] },
+    model: counter,
+    programs: 10,
+    schedules: 1,
+    seed: 1,
+  })
+  expect(open).toBe(0)
+})
+
+test.each([
+  [
+    { calls: { next: fc.nat() } },
+    'calls.next: expected a list with an arbitrary for each argument',
+  ],
+  [{ calls: { nxet: [] } }, 'calls.nxet: the object from create has no such method'],
+  [{ programs: 0 }, 'programs: expected a whole number of at least 1, found 0'],
+  [{ model: { init: 0, step: () => 1 } }, 'it returned 1, expected { state, result } or false'],
+  [{ create: () => new Promise(() => {}) }, 'create: it did not return within 20 ms'],
+])('a mistake of the test is an error, and no race: %#', async (more, message) => {
+  await expect(searchCounter(() => 1, more)).rejects.toThrow(message)
+})

@@ -1,0 +1,166 @@
+/**
+ * Searches for a program and a schedule whose history is not linearizable, and makes both small. It follows Lincheck
+ * (Koval et al., CAV 2023): each program runs under many schedules, also while it shrinks, because a schedule does not
+ * carry over to a smaller program.
+ */
+import fc from 'fast-check'
+import { recordUnjudged } from '../../../results/unjudged.ts'
+import { UsageError } from '../../errors.ts'
+import type { Judged } from '../check/prepare.ts'
+import type { Recording } from '../check/read-history.ts'
+import { Execution, MOST_STEPS, type Subject } from './execute.ts'
+import type { Program } from './program.ts'
+
+export interface SearchPlan {
+  readonly subject: Subject
+  readonly judge: (history: Recording) => Judged
+  readonly drawPrograms: (maxLength: number) => fc.Arbitrary<Program>
+  readonly maxCalls: number
+  readonly programs: number
+  readonly schedules: number
+  readonly patienceMs: number
+  readonly seed: number
+}
+
+/** A run that was not valid. */
+export interface Failure extends Judged {
+  readonly program: Program
+  readonly trace: readonly string[]
+  readonly preemptions: number
+  readonly isDeadlock: boolean
+}
+
+/** While shrinking, a program gets this many times as many schedules, so that a rare race is not lost. */
+const SHRINK_EFFORT = 10
+/** While shrinking, a blocked program gets only this long, ms. The result is confirmed with the whole patience. */
+const SHRINK_PATIENCE_MS = 20
+
+export class RaceSearch {
+  executions = 0
+  hasOverlap = false
+  /** The first run without a verdict. */
+  unknown: Failure | undefined
+
+  constructor(private readonly plan: SearchPlan) {}
+
+  /** The smallest violation that was found. */
+  async find(): Promise<Failure | undefined> {
+    const { maxCalls, schedules, patienceMs } = this.plan
+    const first = await this.findProgram(maxCalls, patienceMs)
+    if (first === undefined) return undefined
+    let smallest = first.shrunk
+    // Dropping calls cannot turn a race of three calls into another one of two, but a new search can.
+    while (smallest.program.length > 1) {
+      const smaller = await this.findProgram(
+        smallest.program.length - 1,
+        SHRINK_PATIENCE_MS,
+        first.found,
+      )
+      if (smaller === undefined) break
+      smallest = smaller.shrunk
+    }
+    const many = schedules * SHRINK_EFFORT
+    const confirmed = await this.explore(smallest.program, many, patienceMs, first.found)
+    if (confirmed === undefined) return smallest.isDeadlock ? first.found : smallest
+    return confirmed.isDeadlock ? confirmed : this.findSimplestSchedule(confirmed, many)
+  }
+
+  /** @param like an earlier failure, which this one must resemble */
+  private async findProgram(maxLength: number, patienceMs: number, like?: Failure) {
+    const { drawPrograms, programs, schedules, seed } = this.plan
+    // A small program has few schedules, so the search for one spends the same effort on more programs.
+    const [numRuns, each] = like === undefined ? [programs, schedules] : [programs * schedules, 1]
+    let found: Failure | undefined
+    let shrunk: Failure | undefined
+    let crash: { readonly error: unknown } | undefined
+    const passes = async (program: Program): Promise<boolean> => {
+      // A program that spins takes long, and the search can no longer end as valid.
+      if (this.unknown !== undefined && (found ?? like) === undefined) return true
+      const failure =
+        found === undefined
+          ? await this.explore(program, each, patienceMs, like)
+          : await this.explore(program, schedules * SHRINK_EFFORT, SHRINK_PATIENCE_MS, found)
+      found ??= failure
+      shrunk = failure ?? shrunk
+      return failure === undefined
+    }
+    const property = fc.asyncProperty(drawPrograms(maxLength), async (program) => {
+      if (crash !== undefined) return true
+      // An error of the model or of `create` is no race, so fast-check must not shrink it.
+      return passes(program).catch((error: unknown) => {
+        crash = { error }
+        return false
+      })
+    })
+    await fc.check(property, { seed, numRuns })
+    if (crash !== undefined) throw crash.error
+    return found && shrunk && { found, shrunk }
+  }
+
+  private async explore(program: Program, count: number, patienceMs: number, like?: Failure) {
+    for (const schedule of this.drawSchedules(program, count)) {
+      const failure = await this.execute(program, schedule, patienceMs)
+      if (failure !== undefined && failure.isDeadlock === (like ?? failure).isDeadlock)
+        return failure
+    }
+    return undefined
+  }
+
+  /** The schedule with the fewest preemptions. */
+  private async findSimplestSchedule(known: Failure, count: number): Promise<Failure> {
+    let simplest = known
+    for (const schedule of this.drawSchedules(known.program, count)) {
+      const failure = await this.execute(known.program, schedule, SHRINK_PATIENCE_MS)
+      if (failure?.isDeadlock === false && failure.preemptions < simplest.preemptions)
+        simplest = failure
+    }
+    return simplest
+  }
+
+  /** A program always gets the same schedules, and more of them only add to those. */
+  private drawSchedules(program: Program, count: number): readonly fc.Scheduler[] {
+    const seed = this.plan.seed ^ fc.hash(fc.stringify(program))
+    return fc.sample(fc.scheduler(), { seed, numRuns: count })
+  }
+
+  private async execute(program: Program, schedule: fc.Scheduler, patienceMs: number) {
+    this.executions++
+    const execution = new Execution(this.plan.subject, program, schedule)
+    try {
+      const judged = await this.runToVerdict(execution, patienceMs)
+      this.hasOverlap ||= execution.hasOverlap
+      const { trace, preemptions } = execution
+      const failure = { ...judged, program, trace: [...trace], preemptions }
+      if (judged.verdict.valid === false) return failure
+      if (judged.verdict.valid === 'unknown') this.unknown ??= failure
+      return undefined
+    } finally {
+      await execution.dispose()
+    }
+  }
+
+  private async runToVerdict(execution: Execution, patienceMs: number) {
+    const { judge } = this.plan
+    const judgeSoFar = () => ({ ...judge(execution.events()), isDeadlock: false })
+    const judgeWaiting = () =>
+      execution.hasOpenCalls ? judge(execution.eventsWithBlockedCalls()) : undefined
+    let ending = await execution.run(0)
+    if (ending === 'blocked') {
+      // A program may end in a wait that the model allows. Only the others are worth the patience.
+      const waiting = judgeWaiting()
+      if (waiting?.verdict.valid === true) return { ...waiting, isDeadlock: false }
+      ending = await execution.run(patienceMs)
+    }
+    const soFar = judgeSoFar()
+    if (ending === 'done' || soFar.verdict.valid === false) return soFar
+    if (!execution.hasOpenCalls)
+      throw new UsageError(`create: it did not return within ${this.plan.patienceMs} ms`)
+    if (ending === 'endless') {
+      const message = `the calls had not returned after ${MOST_STEPS} pauses`
+      return { ...soFar, verdict: recordUnjudged('history', { code: 'undecided', message }) }
+    }
+    const { history, verdict } = judgeWaiting()!
+    const anomalies = verdict.anomalies.map((anomaly) => ({ ...anomaly, type: 'deadlock' }))
+    return { history, verdict: { ...verdict, anomalies }, isDeadlock: verdict.valid === false }
+  }
+}
