@@ -64,6 +64,8 @@ test('a simulation with your own workload loads no drivers, and no module a seco
 
 test('the package exports the modules that run', () => {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-  const others = Object.values<string>(exports).filter((path) => !path.includes('/dist/packed/'))
+  const others = Object.values<string | { default: string }>(exports)
+    .map((entry) => (typeof entry === 'string' ? entry : entry.default))
+    .filter((path) => !path.includes('/dist/packed/'))
   expect(others).toEqual(['./package.json'])
 })

@@ -153,6 +153,7 @@ const refuseCollections = (history: History, checker: string): void => {
   for (const { f, value, index } of history)
     if (isJsValue(value) && /^(Set|Map) /.test(value.$js))
       throw new UsageError(
-        `event ${index}: ${f} has a ${value.$js.slice(0, 3)}, but ${checker} expects a list or a plain object: use [...set] or Object.fromEntries(map)`,
+        `event ${index}: ${f} has a ${value.$js.slice(0, 3)}, but ${checker} expects a list or a plain object: ` +
+          'use [...set] or Object.fromEntries(map)',
       )
 }

@@ -2,6 +2,7 @@
 export type { Scheduler } from './execute.ts'
 export type { Program, ProgramCall } from './program.ts'
 export {
+  type Arbitrary,
   type ArgumentsOf,
   assertNoRaces,
   findRaces,

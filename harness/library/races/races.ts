@@ -1,5 +1,4 @@
 /** Finds races in asynchronous code, and reports the smallest one. */
-import type fc from 'fast-check'
 import { wallTime } from '../../clock.ts'
 import { UsageError } from '../../errors.ts'
 import type { Model } from '../../judge/own-model.ts'
@@ -10,15 +9,20 @@ import { formatMethodCall, type Scheduler } from './execute.ts'
 import { drawPrograms, type Generators, listThreads, nameThread, type Program } from './program.ts'
 import { type Failure, RaceSearch } from './search.ts'
 
+/** An arbitrary of fast-check. Its own type has private members, so it would not fit if the project has another version. */
+export interface Arbitrary<T> {
+  generate(random: never, bias: undefined): { readonly value: T }
+}
+
 /**
  * For a method of `T`, a fast-check arbitrary for each of its arguments. The first case holds while the compiler has not
  * yet inferred `T` from `create`.
  */
 export type ArgumentsOf<T, F> = unknown extends T
-  ? readonly fc.Arbitrary<unknown>[]
+  ? readonly Arbitrary<unknown>[]
   : T[F & keyof T] extends (...args: infer Args) => unknown
     ? F extends keyof T
-      ? { readonly [At in keyof Args]: fc.Arbitrary<Args[At]> }
+      ? { readonly [At in keyof Args]: Arbitrary<Args[At]> }
       : never
     : never
 
@@ -145,7 +149,8 @@ const searchRaces = async <T, Names extends string, State>(
     seed,
     subject: options,
     judge: await prepareCheck({ model: options.model as Model }),
-    drawPrograms: (most) => drawPrograms(options.calls as Generators, numbers.concurrency, most),
+    drawPrograms: (most) =>
+      drawPrograms(options.calls as unknown as Generators, numbers.concurrency, most),
   })
   const failure = (await search.find()) ?? search.unknown
   const found = { seed, runs: search.executions }
