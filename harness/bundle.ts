@@ -11,6 +11,8 @@ export interface BundleRequest {
   readonly text?: string
   /** Expressions to replace: each maps to its replacement as source text. */
   readonly define?: Readonly<Record<string, string>>
+  /** Finds a package that goes into the bundle; undefined leaves that to the bundler. `find` is as for `outside`. */
+  readonly inside?: BundleRequest['outside']
   /**
    * Decides whether a package stays outside the bundle: returns its file, or undefined to bundle it. @param find
    * resolves a package as Node does from a file; undefined if it is not installed
@@ -28,7 +30,8 @@ export class BundleError extends Error {
 }
 
 /** @throws BundleError */
-export const bundle = async ({ file, text, define, outside }: BundleRequest): Promise<string> => {
+export const bundle = async (request: BundleRequest): Promise<string> => {
+  const { file, text, define, inside, outside } = request
   // Loaded on demand, so that other commands start fast.
   const { rolldown } = await import('rolldown')
   const logs: RolldownLog[] = []
@@ -37,11 +40,13 @@ export const bundle = async ({ file, text, define, outside }: BundleRequest): Pr
     resolveId: async function (name, from) {
       if (from === undefined) return text === undefined ? undefined : file
       if (/^[./]|^node:/.test(name)) return undefined
-      const found = await outside?.(name, from, async (wanted, near) => {
+      const find = async (wanted: string, near: string) => {
         const resolved = await this.resolve(wanted, near, { skipSelf: true })
         return resolved?.external === false ? resolved.id : undefined
-      })
-      return found && { id: pathToFileURL(found).href, external: true }
+      }
+      const found = await outside?.(name, from, find)
+      if (found === undefined) return inside?.(name, from, find)
+      return { id: pathToFileURL(found).href, external: true }
     },
     load: (id) => (id === file ? text : undefined),
   }

@@ -17,17 +17,27 @@ import type { Template } from './plugin/template.ts'
 import type { ProgramWorkload, Workload } from './plugin/workload.ts'
 import { suggestion } from './suggestion.ts'
 
+/** Where a user's plug-in comes from. */
+export interface Origin {
+  /** As the user has named it. */
+  readonly file: string
+  readonly exportName: string
+}
+
+/** A plug-in that may be the user's own; then it has an origin. */
+export type Entry<P> = P & { readonly origin?: Origin }
+
 export interface Catalog {
   readonly systems: ReadonlyMap<string, System>
   /** Clients for user-defined systems, such as those from a compose file. */
   readonly protocols: ReadonlyMap<string, Protocol>
-  readonly workloads: ReadonlyMap<string, Workload>
+  readonly workloads: ReadonlyMap<string, Entry<Workload>>
   /** For `--program`, by Maelstrom's names. */
   readonly programWorkloads: ReadonlyMap<string, ProgramWorkload>
-  readonly faults: ReadonlyMap<string, Fault>
+  readonly faults: ReadonlyMap<string, Entry<Fault>>
   /** Fault schedules by name. */
-  readonly templates: ReadonlyMap<string, Template>
-  readonly checkers: ReadonlyMap<string, CheckerPlugin>
+  readonly templates: ReadonlyMap<string, Entry<Template>>
+  readonly checkers: ReadonlyMap<string, Entry<CheckerPlugin>>
   /** Sequential models for the `linearizable` checker. */
   readonly models: ReadonlyMap<string, Model>
 }

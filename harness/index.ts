@@ -2,7 +2,7 @@
  * The package's public API: everything that a system, workload or fault imports from 'schism'. The interfaces are in
  * `plugin/`, one file per kind of plug-in. Nothing inside `harness/` imports this file.
  */
-export type { Checker } from '../checkers/core/checker.ts'
+export type { Anomaly, Checker, CheckerPlugin, Verdict } from '../checkers/core/checker.ts'
 export type { Call, Key } from '../checkers/core/history/history.ts'
 export type { Evidence, Json } from '../checkers/shared/fault-events.ts'
 export {
@@ -16,7 +16,9 @@ export type { CiOptions } from './ci/config.ts'
 export { monotonicMs } from './clock.ts'
 export { defineFault, defineSystem, defineTemplate, defineWorkload } from './define.ts'
 export { BrokenClient, DefiniteError, MalformedAnswer, Refused, UsageError } from './errors.ts'
+export { type CheckerDeclaration, defineChecker } from './judge/define-checker.ts'
 export { type ErrorName, errorCodes, isDefinite, refusal } from './node/message-errors.ts'
+export { defineSimulation, type Simulation } from './node/simulation.ts'
 export { programSpec } from './node/spec.ts'
 export { compilePattern, findPatternProblem } from './patterns.ts'
 export type * from './plugin/capabilities/abilities.ts'
@@ -45,6 +47,7 @@ export type * from './plugin/template.ts'
 export type * from './plugin/topology.ts'
 export type * from './plugin/workload.ts'
 export { random } from './random.ts'
+export { defineNodeFault, type NodeFault, targetsOnly } from './schedule/node-fault.ts'
 export {
   maxTargetCount,
   minorityOf,
@@ -54,3 +57,11 @@ export {
   targets,
   unknownTargets,
 } from './schedule/targets.ts'
+export {
+  type ClientSettings,
+  type Part,
+  type PartSettings,
+  type ProtocolClients,
+  protocolClients,
+  withParts,
+} from './user-systems/parts.ts'

@@ -5,9 +5,9 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { loadCatalog } from './catalog.ts'
 import { programOptions } from './cluster/processes/options.ts'
 import { UsageError } from './errors.ts'
+import { chooseOwnFiles } from './judge/own-plug-ins.ts'
 import { planWorkload } from './judge/plan-workload.ts'
 import { selectCheckers } from './judge/select.ts'
-import { loadUserFile } from './judge/user-file.ts'
 import { findDeclarationProblem, mergeOptions } from './options.ts'
 import type { OptionTexts } from './plugin/options.ts'
 import type { Workload } from './plugin/workload.ts'
@@ -127,6 +127,8 @@ describe("a user's file", () => {
     const file = join(folder, 'mine.mjs')
     const fields = JSON.stringify({ summary: 'mine', client: 'set', safe: [], options })
     writeFileSync(file, `export default { ...${fields}, plan() {} }`)
-    await expect(loadUserFile('workload', file)).rejects.toThrow(`${file}: options.${problem}`)
+    await expect(chooseOwnFiles({ workloadFiles: [file] })).rejects.toThrow(
+      `${file}: options.${problem}`,
+    )
   })
 })

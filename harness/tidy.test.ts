@@ -101,11 +101,13 @@ describe('import rules', () => {
   })
 
   // Protocols reuse the systems' own clients for user-defined systems, and Maelstrom's workloads are made of ours.
+  // `systems/index.ts` is no system, but the public entry that lists them.
   test('a system imports no other system, a fault no other fault', () => {
     const unit = (path: string): string => path.split('/').slice(0, 2).join('/').replace('.ts', '')
     const wrong = product
       .filter(({ folder }) => ['systems', 'nemesis', 'workloads'].includes(folder))
       .filter(({ path }) => !/^(systems\/protocols|workloads\/maelstrom)\//.test(path))
+      .filter(({ path }) => path !== 'systems/index.ts')
       .flatMap(({ path, folder, imports }) =>
         imports
           .filter(({ from }) => from.startsWith(`${folder}/`) && unit(from) !== unit(path))

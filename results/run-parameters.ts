@@ -60,7 +60,8 @@ export const runParameters = {
   },
   template: {
     type: 'text',
-    summary: 'predefined fault schedule: NAME or NAME:key=value,… (see "schism list")',
+    summary:
+      'predefined fault schedule: NAME or NAME:key=value,… (see "schism list"), or your file',
     alias: 't',
   },
   lenientFaults: {
@@ -70,7 +71,8 @@ export const runParameters = {
   },
   faults: {
     type: 'text',
-    summary: 'faults to inject, separated by commas; none for a quiet run',
+    summary:
+      'faults to inject, or your files with faults, separated by commas; none for a quiet run',
     alias: 'f',
     usually: 'none',
   },

@@ -24,6 +24,8 @@ export const runSpec = z.object({
   cluster: z.enum(clusterNames),
   workload: z.string(),
   workloadFile: z.string().exactOptional().describe('file of your own workload'),
+  plugIns: z.array(z.string()).exactOptional().describe('further files with your own plug-ins'),
+  checkers: z.array(z.string()).exactOptional().describe('your own checkers that judge the run'),
   nodes: parameterValues.shape.nodes.unwrap(),
   options: z
     .record(z.string(), z.string())
@@ -34,7 +36,10 @@ export const runSpec = z.object({
 export type RunSpec = z.infer<typeof runSpec>
 
 /** The fields of a specification that say which code to load. */
-export type SystemSpec = Pick<RunSpec, 'system' | 'userSystem' | 'variables' | 'workloadFile'>
+export type SystemSpec = Pick<
+  RunSpec,
+  'system' | 'userSystem' | 'variables' | 'workloadFile' | 'plugIns'
+>
 
 /** `run.json`: a specification, what follows from it, and when and where it was executed. */
 export const runRecord = z.object({

@@ -131,6 +131,8 @@ export interface CheckerPlugin {
   readonly summary: string
   /** The checker with its default settings, as `schism check FILE --model NAME` runs it. */
   readonly check: Checker<Call>
+  /** Of a user's checker: it judges only runs whose workload has this data type. */
+  readonly dataType?: string
   /** Present where something may be chosen about the checker (`--option NAME=VALUE`). */
   readonly configurable?: Configurable
   /**

@@ -124,12 +124,13 @@ const withRelativePaths = async (spec: RunSpec): Promise<RunSpec> => {
     isAbsolute(word) && word.startsWith(`${root}/`)
       ? `./${relative(realpathSync('.'), word)}`
       : word
-  const { userSystem, workloadFile } = spec
+  const { userSystem, workloadFile, plugIns } = spec
   return {
     ...spec,
     ...defined({
       userSystem: userSystem && mapPaths(userSystem, move),
       workloadFile: workloadFile && move(workloadFile),
+      plugIns: plugIns?.map(move),
     }),
   }
 }

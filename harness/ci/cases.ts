@@ -2,40 +2,38 @@
 
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { findingFiles, listFindings } from '../../results/finding.ts'
+import { type FindingPlan, findingFiles, listFindings } from '../../results/finding.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import type { RunRecord, SystemSpec } from '../../results/run.ts'
 import { tally } from '../../results/tally.ts'
 import { mapPaths, type UserSystem } from '../../results/user-system.ts'
 import type { Catalog } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import { withOwnWorkloads } from '../judge/own-workloads.ts'
+import type { OwnFiles } from '../judge/own-plug-ins.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 import { isSeeded } from '../minimize/finding.ts'
+import { mapFiles, specifyFiles } from '../run/own-files.ts'
 import { planRun } from '../run/plan.ts'
 import { findDifferences, readFinding, specifyFinding } from '../run/request.ts'
 import { formatCode, isPartOf, listCode, listTextOptions, warnOfRights } from '../run/trust.ts'
 import { type ResolvedSystem, resolveSystem } from '../user-systems/resolve.ts'
 import { type Case, type CaseContext, chooseCaseCluster, withPlace } from './case.ts'
+import type { Entry } from './config.ts'
 import { makeEntryCases } from './entry.ts'
 
 /** Creates all cases. @throws UsageError naming the place of an impossible case */
 export const makeCases = async (context: CaseContext): Promise<readonly Case[]> => {
   const { source, config } = context
-  const own = new Map<string, ResolvedSystem>()
+  const own: ResolvedSystem[] = []
   const cases: Case[] = []
   for (const [nth, entry] of config.runs.entries())
     for (const { given, promise } of entry.system)
       await withPlace(`${source}: runs.${nth}`, async () => {
-        const workload = entry.workload?.map((one) =>
-          looksLikeFile(one) ? context.resolvePath(one) : one,
-        )
-        const catalog = await withOwnWorkloads(context.catalog, workload ?? [])
-        const system = await resolveEntrySystem(given, { ...context, catalog })
-        own.set(system.spec.system, system)
+        const moved = moveFiles(entry, context.resolvePath)
+        const system = await resolveEntrySystem(given, listFiles(moved), context)
+        own.push(system)
         const full = {
-          ...entry,
-          workload,
+          ...moved,
           promise: entry.promise ?? (promise ? [promise] : undefined),
         }
         cases.push(...(await makeEntryCases(full, `runs.${nth}`, system, context)))
@@ -59,9 +57,11 @@ const listFindingFolders = ({ source, config, resolvePath }: CaseContext): reado
 
 const resolveEntrySystem = async (
   given: UserSystem,
+  files: OwnFiles,
   { catalog, resolvePath, warn }: CaseContext,
 ): Promise<ResolvedSystem> => {
   const system = await resolveSystem(movePaths(given, resolvePath), {
+    ...files,
     catalog,
     folder: process.cwd(),
   })
@@ -77,10 +77,43 @@ const movePaths = (given: UserSystem, resolvePath: CaseContext['resolvePath']): 
   return existsSync(file) ? { ...given, program: file } : given
 }
 
+const moveFiles = (entry: Entry, resolvePath: CaseContext['resolvePath']): Entry => {
+  const move = (file: string) => [resolvePath(file)]
+  return {
+    ...entry,
+    workload: entry.workload?.map((one) => (looksLikeFile(one) ? resolvePath(one) : one)),
+    faults: entry.faults?.map((faults) => mapFiles({ faults }, move).faults),
+    template: entry.template?.map((template) => mapFiles({ template }, move).template),
+    plugIns: entry.plugIns?.map(resolvePath),
+  }
+}
+
+const listFiles = ({ workload, faults = [], template = [], plugIns = [] }: Entry): OwnFiles => {
+  const naming = [{ faults: faults.flat() }, ...template.map((one) => ({ template: one }))]
+  const named = naming.flatMap((parameters) => specifyFiles(parameters).plugIns ?? [])
+  return {
+    workloadFiles: workload?.filter(looksLikeFile),
+    plugIns: [...new Set([...plugIns, ...named])],
+  }
+}
+
+/** Several entries may test a system with different plug-ins. The finding gets one that has all those that it uses. */
+const findEntrySystem = (
+  { system, workload, checkers = [], schedule }: FindingPlan,
+  all: readonly ResolvedSystem[],
+): ResolvedSystem | undefined => {
+  const named = all.filter(({ spec }) => spec.system === system)
+  const hasAll = ({ catalog }: ResolvedSystem): boolean =>
+    catalog.workloads.has(workload) &&
+    checkers.every((name) => catalog.checkers.has(name)) &&
+    schedule.episodes.every(({ fault }) => catalog.faults.has(fault))
+  return named.findLast(hasAll) ?? named.at(-1)
+}
+
 /** A finding of a user's system runs on the system of that name in the configuration. */
 const makeFindingCase = async (
   folder: string,
-  own: ReadonlyMap<string, ResolvedSystem>,
+  own: readonly ResolvedSystem[],
   entries: readonly Case[],
   context: CaseContext,
 ): Promise<Case> => {
@@ -88,7 +121,7 @@ const makeFindingCase = async (
   const plan = readFinding(planFile, { followsLinks: false })
   if (plan === undefined) throw new UsageError('not a finding')
   const system =
-    own.get(plan.system) ??
+    findEntrySystem(plan, own) ??
     (await resolveSystem(requireName(plan), { catalog: context.catalog, folder }))
   const { catalog, spec } = system
   for (const difference of findDifferences(plan, catalog)) context.warn(`${folder}: ${difference}`)

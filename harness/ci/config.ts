@@ -121,6 +121,8 @@ const entryFields = {
   /** A system from `schism list`, the path of a file that exports one, services of a compose file, a program, or hosts. */
   system: oneOrMore(entrySystem),
   ...parameterFields,
+  /** Files that export your own faults, checkers, workloads or templates, as for `--plug-in`. */
+  plugIns: oneOrMore(z.string()).optional(),
   /** Schedule files, as for `--plan`. */
   plan: oneOrMore(z.string()).optional(),
   /** The number of seeds, starting at the first seed, or a list of seeds. */

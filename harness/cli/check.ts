@@ -41,6 +41,7 @@ const options = {
     alias: 'm',
   },
   workload: { type: 'text', summary: 'file of the workload, if the run used one of your own' },
+  'plug-in': { ...several, summary: 'file that exports your own checkers or workloads' },
   consistency: {
     ...several,
     summary:
@@ -110,8 +111,11 @@ async function checkHistories(
   signal: AbortSignal,
 ): Promise<readonly Conclusion[]> {
   const choice = parseChoice(args)
-  if (args.workload !== undefined)
-    await (await import('../judge/own-workloads.ts')).loadOwnWorkload(args.workload)
+  const workloadFiles = args.workload === undefined ? [] : [args.workload]
+  if (workloadFiles.length + args['plug-in'].length > 0) {
+    const { chooseOwnFiles } = await import('../judge/own-plug-ins.ts')
+    await chooseOwnFiles({ workloadFiles, plugIns: args['plug-in'] })
+  }
   if (args.witness && !args.json) throw new UsageError('--witness: only works with --json')
   const show = args.witness ? ('witness' as const) : undefined
   const how = { ...readOptionsOf(args), ...defined({ choice, show }) }

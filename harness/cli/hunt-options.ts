@@ -12,6 +12,7 @@ import type { Effort } from '../minimize/finding.ts'
 import { type Minimized, minimize } from '../minimize/minimize.ts'
 import type { Violation } from '../minimize/violation.ts'
 import { backends } from '../run/backends.ts'
+import { nameFiles } from '../run/own-files.ts'
 import { nameWorkload } from '../run/plan.ts'
 import { nameSchedule } from '../run/request.ts'
 import { hideOptions } from '../run/secret-options.ts'
@@ -142,7 +143,7 @@ const parseHunt = async (args: HuntArguments, found: ResolvedSystem): Promise<Hu
   return {
     ...found.spec,
     timeLimitS: backends[cluster].hunt.timeLimitS,
-    ...parameters,
+    ...nameFiles(parameters, found.catalog),
     ...defined({
       planFile,
       workload: name,

@@ -19,6 +19,7 @@ import { coverageDocument, describeCounts, describeCoverage } from '../hunt/cove
 import type { Hunt } from '../hunt/draw.ts'
 import { type HuntResult, runHunt } from '../hunt/hunt.ts'
 import type { Minimized } from '../minimize/minimize.ts'
+import { formatPlugIns } from '../run/own-files.ts'
 import { type Arguments, defineCommand, printJson, warn } from './command.ts'
 import { huntOptions, huntParameters, withHunt } from './hunt-options.ts'
 import { describeMinimized, minimizedDocument } from './minimized.ts'
@@ -117,6 +118,7 @@ const formatHuntCommand = (hunt: Hunt, args: Arguments<typeof options>): string 
   const search = Object.entries(defined({ plan, seeds, runs, budget }))
   const words = [
     ...formatSystem(hunt.userSystem ?? hunt.system),
+    ...formatPlugIns(hunt.plugIns),
     ...formatParameters(parameters),
     ...(parameters.faults?.length === 0 ? ['--faults', 'none'] : []),
     ...Object.entries(hunt.options).flatMap(([name, value]) => ['--option', `${name}=${value}`]),

@@ -30,6 +30,7 @@ export const initCommand = defineCommand({
   examples: [
     ['init', 'a compose file; nothing is overwritten'],
     ['init system', 'a system in one TypeScript file'],
+    ['init simulation', 'a simulated system with its own fault and checker'],
     ['init stdio', 'a client program in Python and in bash'],
     ['init program --language python', 'a Maelstrom node for the workloads echo and broadcast'],
   ],

@@ -56,6 +56,7 @@ export const openRecorded = async (
     {
       command: `npx schism ${[command, args.run, ...store].map(quote).join(' ')}`,
       ...defined({ workload: args.workload, image: args.parameters.image }),
+      ...(args['plug-in'].length > 0 && { plugIns: args['plug-in'] }),
       ...(hasSystem && {
         system: (workload) => parseSystem({ ...args, parameters: { workload } }),
       }),

@@ -134,6 +134,12 @@ export const plugInOptions = {
     repeats: 'option',
     group: 'run',
   },
+  'plug-in': {
+    type: 'text',
+    summary: 'file that exports your own faults, checkers, workloads or templates',
+    repeats: 'option',
+    group: 'run',
+  },
 } as const satisfies CommandOptions
 
 /** Parses `name=value` pairs. @throws UsageError for anything else */

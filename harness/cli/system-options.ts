@@ -3,7 +3,7 @@ import { defined } from '../../results/defined.ts'
 import type { UserSystem } from '../../results/user-system.ts'
 import { namesOf } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import { looksLikeFile } from '../judge/user-file.ts'
+import { specifyFiles } from '../run/own-files.ts'
 import { loadSystem, nameOption, type ResolvedSystem } from '../user-systems/resolve.ts'
 import { type Arguments, type CommandOptions, splitLists } from './command.ts'
 
@@ -112,14 +112,16 @@ const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>
   hosts: ['client', 'name', 'ask-leader', 'fault-command', 'heal-command', 'evidence-command'],
 }
 
-/** Loads the system and, if it is a file, the workload. @throws UsageError */
-export const loadGivenSystem = async (args: SystemArguments): Promise<ResolvedSystem> => {
-  const { workload = '', image, systemVersion } = args.parameters
+/** Loads the system and the user's files of plug-ins. @throws UsageError */
+export const loadGivenSystem = async (
+  args: SystemArguments & { readonly 'plug-in'?: readonly string[] },
+): Promise<ResolvedSystem> => {
+  const { image, systemVersion } = args.parameters
   const given = parseSystem(args)
   const found = await loadSystem({
     system: typeof given === 'string' ? given : '',
     userSystem: given,
-    ...(looksLikeFile(workload) && { workloadFile: workload }),
+    ...specifyFiles(args.parameters, args['plug-in']),
   })
   if (image !== undefined && args.compose.length > 0)
     throw new UsageError(

@@ -67,8 +67,9 @@ export class JobRunner {
     })
   }
 
-  private load({ system, userSystem, variables, workloadFile }: RunSpec): Promise<ResolvedSystem> {
-    const spec = { system, ...defined({ userSystem, variables, workloadFile }) }
+  private load(run: RunSpec): Promise<ResolvedSystem> {
+    const { system, userSystem, variables, workloadFile, plugIns } = run
+    const spec = { system, ...defined({ userSystem, variables, workloadFile, plugIns }) }
     const key = JSON.stringify(spec)
     if (!this.systems.has(key)) this.systems.set(key, loadSystem(spec))
     return this.systems.get(key)!

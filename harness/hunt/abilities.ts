@@ -3,6 +3,7 @@ import type { ClusterName } from '../../results/run-parameters.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
 import { defaultsOf } from '../define.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
+import type { Member } from '../plugin/members.ts'
 import type { System } from '../plugin/system.ts'
 import type { ResolvedSystem } from '../user-systems/resolve.ts'
 
@@ -27,9 +28,9 @@ export const findAbilities = async (
 /** Whether every node has a data folder, which disk faults need. */
 const hasData = (system: System): boolean => {
   // An address reserved for documentation: nothing starts here.
-  const peers = system
-    .members(system.sizes.default)
-    .map((member) => ({ ...member, address: '192.0.2.1' }))
+  const toPeer = (member: Member) => ({ ...member, address: '192.0.2.1' })
+  const own = system.members(system.sizes.default).map(toPeer)
+  const peers = [...own, ...(system.helpers ?? []).map(toPeer)]
   const options = defaultsOf(system.options)
-  return peers.every((peer) => system.spec(peer, peers, options).dataFolder !== undefined)
+  return own.every((peer) => system.spec(peer, peers, options).dataFolder !== undefined)
 }

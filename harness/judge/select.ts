@@ -52,11 +52,12 @@ export const selectCheckers = async (
   if (found !== undefined) {
     const { run } = found
     const { planCheckersWithNotes } = await import('./plan-workload.ts')
+    const kind = run.cluster === 'programs' ? 'programWorkloads' : 'workloads'
+    const builtIn = await loadPlugIn(kind, run.workload)
     const workload =
-      (await loadPlugIn(
-        run.cluster === 'programs' ? 'programWorkloads' : 'workloads',
-        run.workload,
-      )) ?? (await (await import('./own-workloads.ts')).findOwnWorkload(run.workload, input.path))
+      builtIn !== undefined && run.checkers === undefined
+        ? builtIn
+        : await (await import('./own-plug-ins.ts')).findOwnWorkload(run, input.path, builtIn)
     return { ...planCheckersWithNotes(run, workload), availability }
   }
   if (choice?.model === undefined) return {}

@@ -1,14 +1,14 @@
 /**
- * Loads a system or a workload from a user's TypeScript or JavaScript file. Node 20 runs no TypeScript, so it is bundled first.
+ * Loads plug-ins from a user's TypeScript or JavaScript file. Node 20 runs no TypeScript, so it is bundled first.
  * `schism` means the modules that run here, so that a `DefiniteError` is the same class; other packages are looked for
  * beside the file, then among schism's own.
  */
 
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { basename, dirname, extname, join, resolve } from 'node:path'
+import { dirname, extname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { BundleError, bundle } from '../bundle.ts'
+import { BundleError, type BundleRequest, bundle } from '../bundle.ts'
 import { findPlugInFile } from '../catalog.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { messageOf, UsageError } from '../errors.ts'
@@ -18,20 +18,10 @@ import { toRunningFile } from '../packed.ts'
 export const looksLikeFile = (word: string): boolean =>
   /[\\/]/.test(word) || /\.[cm]?[jt]s$/.test(word)
 
-/** @throws UsageError naming the file and, if known, the line */
-export const loadUserFile = async <PlugIn>(
-  kind: keyof typeof members,
-  path: string,
-): Promise<{ readonly name: string; readonly plugIn: PlugIn }> => {
-  const { default: found } = await importFile(path)
-  checkMembers(kind, path, found)
-  const problem = findDeclarationProblem((found as { readonly options: object }).options)
-  if (problem !== undefined) throw new UsageError(`${path}: ${problem}`)
-  return { name: basename(path, extname(path)), plugIn: found as PlugIn }
-}
+export type Exports = Readonly<Record<string, unknown>>
 
 /** What a TypeScript or JavaScript file exports. @throws UsageError naming the file and the line */
-export const importFile = async (path: string): Promise<{ readonly default?: unknown }> => {
+export const importFile = async (path: string): Promise<Exports> => {
   const file = resolve(path)
   if (!existsSync(file)) throw new UsageError(`${path}: no such file`)
   return load(path, await textOf(path, file))
@@ -44,15 +34,19 @@ const extension = extname(import.meta.filename)
 export const findOwnModule = (name: string): string | undefined => {
   if (name === 'schism') return join(root, `harness/index${extension}`)
   if (name === 'schism/check') return join(root, `harness/library/check/index${extension}`)
+  if (name === 'schism/systems') return join(root, `systems/index${extension}`)
   if (name === 'schism/generators') return join(root, `harness/generators/index${extension}`)
-  const [, folder, file] = /^schism\/(workloads|checkers|protocols)\/([\w/-]+)$/.exec(name) ?? []
+  const [, folder, file] = /^schism\/(workloads|checkers)\/([\w/-]+)$/.exec(name) ?? []
   if (folder === undefined) return undefined
   // A checker is exported by its name; other files of `checkers/` by their paths.
   const checker = folder === 'checkers' ? findPlugInFile('checkers', file!) : undefined
   if (checker !== undefined) return checker
-  const home = folder === 'protocols' ? join('systems', folder) : folder
-  return join(root, home, `${file}${extension}`)
+  return join(root, folder, `${file}${extension}`)
 }
+
+/** Finds the file that an import in a user's file means. */
+export const findPackage: NonNullable<BundleRequest['inside']> = async (name, from, find) =>
+  findOwnModule(name) ?? (await find(name, from)) ?? find(name, join(root, 'package.json'))
 
 const textOf = async (path: string, file: string): Promise<string> => {
   try {
@@ -65,8 +59,7 @@ const textOf = async (path: string, file: string): Promise<string> => {
       },
       outside: async (name, from, find) => {
         const own = findOwnModule(name)
-        if (own !== undefined) return toRunningFile(own)
-        return (await find(name, from)) ?? find(name, join(root, 'package.json'))
+        return own === undefined ? findPackage(name, from, find) : toRunningFile(own)
       },
     })
   } catch (error) {
@@ -75,7 +68,7 @@ const textOf = async (path: string, file: string): Promise<string> => {
   }
 }
 
-const load = (path: string, text: string): Promise<{ readonly default?: unknown }> =>
+const load = (path: string, text: string): Promise<Exports> =>
   withTempFolder(async (folder) => {
     const module = join(folder, 'system.mjs')
     await writeFile(module, text)
@@ -109,6 +102,31 @@ const members = {
     options: 'object',
     plan: 'function',
   },
+  fault: {
+    summary: 'string',
+    schema: 'object',
+    needs: 'object',
+    unknownNodes: 'function',
+    plan: 'function',
+    inject: 'function',
+    observe: 'function',
+    heal: 'function',
+    healed: 'function',
+  },
+  template: { summary: 'string', parameters: 'object', needs: 'object', schedule: 'function' },
+  checker: { summary: 'string', check: 'function' },
+}
+
+/** @param place the file, and the export if it is not the default one @throws UsageError */
+export const checkDefinition = (
+  kind: keyof typeof members,
+  place: string,
+  found: unknown,
+): void => {
+  checkMembers(kind, place, found)
+  const { options, parameters } = found as Readonly<Record<string, object | undefined>>
+  const problem = findDeclarationProblem(options ?? parameters ?? {})
+  if (problem !== undefined) throw new UsageError(`${place}: ${problem}`)
 }
 
 const checkMembers = (kind: keyof typeof members, path: string, found: unknown): void => {

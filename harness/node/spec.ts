@@ -1,7 +1,8 @@
 /** How a container starts that runs a reference system's program. */
 
 import { extname, join } from 'node:path'
-import { bundle } from '../bundle.ts'
+import { type BundleRequest, bundle } from '../bundle.ts'
+import { UsageError } from '../errors.ts'
 import type { System } from '../plugin/system.ts'
 import type { NodeArguments } from './main.ts'
 import { PORT } from './wire.ts'
@@ -12,7 +13,10 @@ const made = new Map<string, Promise<string>>()
  * Bundles a program into one text for Node 18, so that changes need no new image. Made once in each process. @param system
  * the file whose default export is the system
  */
-export const bundleProgram = (system: string): Promise<string> => {
+export const bundleProgram = (
+  system: string,
+  inside?: BundleRequest['inside'],
+): Promise<string> => {
   const known = made.get(system)
   if (known !== undefined) return known
   const runner = join(import.meta.dirname, `main${extname(import.meta.filename)}`)
@@ -23,22 +27,29 @@ export const bundleProgram = (system: string): Promise<string> => {
       `import { runNode } from ${JSON.stringify(runner)}`,
       'runNode(system.program)',
     ].join('\n'),
+    inside,
   })
   made.set(system, text)
   return text
 }
 
+const refuseWithoutFile = (): never => {
+  throw new UsageError(
+    'a simulated system runs in containers only as the default export of its file',
+  )
+}
+
 const PROGRAM = '/opt/schism/node.mjs'
 const DATA_FOLDER = '/data'
 
-/** @param system the file that exports the system by default */
+/** @param system the file that exports the system by default @param inside finds the packages that a user's file imports */
 export const programSpec =
-  (system: string): System['spec'] =>
+  (system: string | undefined, inside?: BundleRequest['inside']): System['spec'] =>
   (node, peers, options) => {
     const given: NodeArguments = { node, peers, options, folder: DATA_FOLDER, port: PORT }
     return {
       argv: ['node', PROGRAM, JSON.stringify(given)],
-      files: { [PROGRAM]: () => bundleProgram(system) },
+      files: { [PROGRAM]: async () => bundleProgram(system ?? refuseWithoutFile(), inside) },
       dataFolder: DATA_FOLDER,
     }
   }

@@ -61,13 +61,13 @@ export interface System<O extends Options = Options> {
   readonly options: O
   /** The cluster's members for `--nodes n`. */
   members(nodes: number): readonly Member[]
-  /** How a member or helper starts. */
+  /** How a member or helper starts. `peers` are all members, followed by the helpers. */
   spec(node: Peer, peers: readonly Peer[], options: OptionValues<O>): NodeSpec
   /** Helper containers that the members need. Faults and clients leave them alone. */
   readonly helpers?: readonly Member[]
   /** The image of a member or helper, if they differ. */
-  imageOf?(member: Member): Image
-  /** Network requirements; absent: any addresses, IPv4 and, if the kernel supports it, IPv6. */
+  imageOf?(member: Member): Image | undefined
+  /** Network requirements; absent: any IPv4 addresses. The systems that come with schism also get IPv6 by default. */
   network?(members: readonly Member[]): NetworkPlan
   /** Returns if the whole cluster is ready; otherwise throws the reason. Polled until a deadline. */
   ready(cluster: Cluster, signal: AbortSignal): Promise<void>

@@ -40,9 +40,14 @@ export const identifyBuild = (): string => {
 }
 
 /** The files of the user that a run reads. Some of the words of a program's command may be no files. */
-export const listUserFiles = ({ userSystem, workloadFile }: SystemSpec): readonly string[] => [
+export const listUserFiles = ({
+  userSystem,
+  workloadFile,
+  plugIns = [],
+}: SystemSpec): readonly string[] => [
   ...listSystemFiles(userSystem),
   ...(workloadFile === undefined ? [] : [workloadFile]),
+  ...plugIns,
 ]
 
 const listSystemFiles = (system: SystemSpec['userSystem']): readonly string[] => {

@@ -12,4 +12,6 @@ export const needsPermission = (spec: SystemSpec & Partial<RunSpec>): boolean =>
   // Without `userSystem`, the name of the system may be the path of a file, too.
   looksLikeFile(spec.system) ||
   spec.workload === RAW_WORKLOAD ||
-  [spec.userSystem, spec.workloadFile, spec.image].some((field) => field !== undefined)
+  [spec.userSystem, spec.workloadFile, spec.plugIns, spec.image].some(
+    (field) => field !== undefined,
+  )

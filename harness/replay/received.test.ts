@@ -57,6 +57,7 @@ describe('code that a received file names', () => {
     [{ system: './evil.mjs' }, '--system ./evil.mjs'],
     [{ userSystem: 'evil.mjs' }, '--system evil.mjs'],
     [{ workloadFile: './evil.mjs' }, '--workload ./evil.mjs'],
+    [{ plugIns: ['./evil.mjs'] }, '--plug-in ./evil.mjs'],
     [{ userSystem: { program: 'node evil.mjs', workload: 'echo' } }, "--program 'node evil.mjs'"],
     [
       { userSystem: { ...hosts, client: 'stdio:node evil.mjs' } },

@@ -41,6 +41,7 @@ export interface NamedCode {
   /** A program is described together with the run's workload. */
   readonly system?: (workload: string) => UserSystem
   readonly workload?: string
+  readonly plugIns?: readonly string[]
   readonly image?: string
 }
 
@@ -74,7 +75,8 @@ export const loadRecorded = async (
   requireTrust(source.place, listCode(source.code), named, named.command)
   const chosen = chooseSystem(source.code, named)
   const found = await loadSystem(chosen)
-  const { userSystem, variables, workloadFile, expect, ...recorded } = source.specify(found)
+  const { userSystem, variables, workloadFile, plugIns, expect, ...recorded } =
+    source.specify(found)
   const request = {
     ...recorded,
     ...defined({ image: named.image, workload: chosen.workloadFile }),
@@ -112,7 +114,7 @@ export const loadRecorded = async (
   }
 }
 
-/** The system and the file of the workload: those that the user names, or else those of the run. @throws UsageError */
+/** The system and the files of plug-ins: those that the user names, or else those of the run. @throws UsageError */
 const chooseSystem = (code: Source['code'], named: NamedCode): SystemSpec => {
   const { system, workload = '' } = code
   if (
@@ -129,7 +131,8 @@ const chooseSystem = (code: Source['code'], named: NamedCode): SystemSpec => {
     )
   const userSystem = named.system?.(workload) ?? code.userSystem
   const workloadFile = code.workloadFile && (named.workload ?? code.workloadFile)
-  const spec = { system, ...defined({ userSystem, workloadFile }) }
+  const plugIns = named.plugIns?.slice() ?? code.plugIns
+  const spec = { system, ...defined({ userSystem, workloadFile, plugIns }) }
   const withVariables = { ...spec, ...defined({ variables: code.variables }) }
   return hasOwnVariables(withVariables) ? withVariables : spec
 }

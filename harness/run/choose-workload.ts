@@ -24,7 +24,11 @@ export const findClaim = (
   { client }: Workload,
   { options = {}, promise }: Promising,
 ): Claim => {
-  const claim = system.claims(readOwnOptions(system, options))[client]!
+  const claim = system.claims(readOwnOptions(system, options))[client]
+  if (claim === undefined)
+    throw new UsageError(
+      `claims: the system has a client for the data type ${client}, but no claim: expected { ${client}: { model, says } }`,
+    )
   if (promise === undefined) return claim
   const model = consistencyModels.find((one) => one === promise)
   if (model === undefined)

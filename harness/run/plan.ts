@@ -13,6 +13,7 @@ import { type Catalog, find } from '../catalog.ts'
 import { wallTime } from '../clock.ts'
 import { formatVersions, readByNode, readVersions, UNKNOWN_VERSION } from '../cluster/versions.ts'
 import { UsageError } from '../errors.ts'
+import { chooseOwnCheckers } from '../judge/own-checkers.ts'
 import { completeOptions, mergeOptions } from '../options.ts'
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
@@ -51,7 +52,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     throw new UsageError(`--rate ${parsed.data.rate}: expected at least ${LEAST_RATE}`)
   const system = find('system', catalog.systems, asked.system)
   const request = hideOptions({ ...asked, ...parsed.data }, catalog)
-  const { userSystem, variables = {}, cluster = 'docker', machine } = request
+  const { userSystem, plugIns, variables = {}, cluster = 'docker', machine } = request
   const workloadName = nameWorkload(
     request.workload ?? findDefaultWorkload(request.system, system, catalog, request),
     catalog,
@@ -81,10 +82,12 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const topology = topologyOf(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)
   // A user's workload may put other values into a data type.
-  if (request.planFile !== undefined && workload.file === undefined)
+  if (request.planFile !== undefined && workload.origin === undefined)
     checkCalls(request.planFile, schedule.calls ?? [], workload.client)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
   const { progressMs, ...claim } = findClaim(system, workload, request)
+  const files = defined({ userSystem, workloadFile: workload.file, plugIns })
+  const checkers = chooseOwnCheckers({ ...request, ...files }, workload, catalog)
   return {
     version: 1,
     id: makeRunId(request.system, workloadName, request.seed),
@@ -95,7 +98,8 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
       nodes,
     }),
     system: request.system,
-    ...defined({ userSystem, workloadFile: workload.file }),
+    ...files,
+    ...(checkers.length > 0 && { checkers }),
     ...(Object.keys(variables).length > 0 && { variables }),
     ...parsed.data,
     cluster,

@@ -2,6 +2,7 @@
 import { quote } from 'shlex'
 import { formatParameters } from '../../results/run-parameters.ts'
 import { formatSystem } from '../../results/user-system.ts'
+import { formatPlugIns } from './own-files.ts'
 import type { RunRequest } from './request.ts'
 
 /** If the run has not stored a value, the shell takes its own, and stops if it has none. */
@@ -16,6 +17,7 @@ export const formatTestCommand = (request: RunRequest): string => {
   const isQuiet = hasFaultCommands && faults.length === 0 && planFile === undefined
   const words = [
     ...formatSystem(userSystem),
+    ...formatPlugIns(request.plugIns),
     ...(planFile === undefined ? [] : ['--plan', planFile]),
     ...formatParameters(request),
     ...(isQuiet ? ['--faults', 'none'] : []),

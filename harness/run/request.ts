@@ -16,6 +16,7 @@ import { formatFirstIssue } from '../schedule/check.ts'
 import { readJson } from '../schedule/read.ts'
 import { version } from '../version.ts'
 import { backends } from './backends.ts'
+import { nameFiles } from './own-files.ts'
 import { listCode, listTextOptions, requireTrust } from './trust.ts'
 
 /** A specification in which everything is optional that has a default or follows from the seed. */
@@ -58,7 +59,7 @@ export const makeRequest = (input: RequestInput): RunRequest => {
     warn(`${planFile}: ${line}`)
   const { schedule: _, ...replayed } = finding ? specifyFinding(finding, catalog) : { schedule: [] }
   if (finding !== undefined) {
-    // The system and the file of a workload always come from the user.
+    // The system and the files of plug-ins always come from the user.
     const { image, workload, schedule } = finding
     const code = listCode(defined({ image, workload, schedule }))
     requireTrust(planFile!, [...code, ...listTextOptions(finding, catalog, options)], parameters)
@@ -69,7 +70,7 @@ export const makeRequest = (input: RequestInput): RunRequest => {
     ...backends[cluster].defaults,
     ...(schedule !== undefined && { faults: [] }),
     ...replayed,
-    ...parameters,
+    ...nameFiles(parameters, catalog),
     ...spec,
     cluster,
     options: { ...(finding && selectKnownOptions(finding, catalog)), ...options },
@@ -89,7 +90,7 @@ export const nameSchedule = (
 
 /** The run of a finding, without the files that it names. The caller decides on these, and on the rest of its code: see `trust.ts`. */
 export const specifyFinding = (plan: FindingPlan, catalog: Catalog): RunRequest => {
-  const { userSystem: _, workloadFile: __, ...spec } = findingSpec.parse(plan)
+  const { userSystem: _, workloadFile: __, plugIns: ___, ...spec } = findingSpec.parse(plan)
   return { ...spec, options: selectKnownOptions(plan, catalog) }
 }
 

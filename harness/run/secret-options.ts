@@ -14,7 +14,8 @@ type WithOptions = Pick<RunSpec, 'system' | 'userSystem' | 'options'> & {
 
 const listOwnOptions = (run: WithOptions, { systems, workloads }: Catalog) => {
   const workload = [...workloads].find(
-    ([name, { file }]) => file !== undefined && (name === run.workload || file === run.workload),
+    ([name, { file, origin }]) =>
+      origin !== undefined && (name === run.workload || file === run.workload),
   )
   return {
     ...(run.userSystem !== undefined && systems.get(run.system)?.options),

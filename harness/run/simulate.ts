@@ -9,6 +9,7 @@ import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { type CheckLimits, DEFAULT_CHECK_LIMITS, startLimits } from '../judge/limits.ts'
+import { withOwnCheckers } from '../judge/own-checkers.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
 import { judgeHistory, withReasons } from '../judge/record.ts'
 import { Situations } from '../judge/situations.ts'
@@ -66,7 +67,8 @@ export const runInMemory = async (
   await environment.drive(testRun.removeCluster())
   testRun.close()
   const history = History.from(log.events)
-  const { checkers } = planWorkload(run, find('workload', catalog.workloads, run.workload))
+  const workload = find('workload', catalog.workloads, run.workload)
+  const { checkers } = planWorkload(run, withOwnCheckers(workload, run, catalog))
   return {
     run,
     history,

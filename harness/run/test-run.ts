@@ -9,7 +9,7 @@ import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { placeClient } from '../../results/run-parameters.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
-import { find } from '../catalog.ts'
+import { type Entry, find } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import type { Clock } from '../clock.ts'
 import { milliseconds, withDeadline } from '../clock.ts'
@@ -51,7 +51,7 @@ export class TestRun {
   run: RunRecord
   private readonly clock: Clock
   private readonly system: System
-  private readonly workload: Workload
+  private readonly workload: Entry<Workload>
   private readonly faults: ReadonlyMap<string, Fault>
   private readonly plan: Plan
   private readonly recorder: Recorder
@@ -338,7 +338,7 @@ export class TestRun {
       nodeOf: (thread) => nodeOf(thread).name,
       safe: this.safe,
       // A user's workload may put other values into a data type.
-      checkShape: workload.file === undefined ? shapeChecks[workload.client] : undefined,
+      checkShape: workload.origin === undefined ? shapeChecks[workload.client] : undefined,
       onMalformed: ({ index: operation, f, node = '' }, message) =>
         recorder.recordObservation({ kind: 'malformed-answer', operation, f, node, message }),
       timeoutMs,

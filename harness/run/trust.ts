@@ -26,7 +26,7 @@ export type CodeSpec = Partial<
 
 /** Something that runs and that does not come with schism. */
 export interface Code {
-  readonly kind: 'system' | 'image' | 'workload' | 'option'
+  readonly kind: 'system' | 'image' | 'workload' | 'plugIns' | 'option'
   /** The arguments that name it on the command line. */
   readonly argv: readonly string[]
   /** The calls that it sends to the nodes as they are, each as JSON. */
@@ -49,6 +49,7 @@ export const listCode = (spec: CodeSpec): readonly Code[] => {
   if (image !== undefined) code.push({ kind: 'image', argv: ['--image', image] })
   if (workloadFile !== undefined)
     code.push({ kind: 'workload', argv: ['--workload', workloadFile] })
+  for (const file of spec.plugIns ?? []) code.push({ kind: 'plugIns', argv: ['--plug-in', file] })
   if (workload === COMMANDS) {
     const statements = (schedule?.calls ?? []).map((call) =>
       JSON.stringify([call.f, call.key, call.value]),
@@ -119,8 +120,8 @@ const variablesOf = ({ system = '', userSystem = system, variables }: CodeSpec) 
 /** Remembers the code of runs that the user has asked for. Without a writable home, the user must name it again. */
 export const rememberCode = (specs: readonly CodeSpec[]): void => {
   const all = specs.flatMap((spec) => {
-    const { userSystem, workloadFile, options = {}, variables } = spec
-    const hasOwnPlugIn = (userSystem ?? workloadFile) !== undefined
+    const { userSystem, workloadFile, plugIns, options = {}, variables } = spec
+    const hasOwnPlugIn = (userSystem ?? workloadFile ?? plugIns) !== undefined
     return [
       ...listCode(spec),
       ...(hasOwnPlugIn ? Object.entries(options).map(optionAsCode) : []),

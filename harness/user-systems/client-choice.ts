@@ -39,8 +39,8 @@ export const chooseClient = (
   if (protocol.argument?.required && argument === '')
     throw new UsageError(`--client ${asked}: expected ${client}:${protocol.argument.name}`)
   const { openOther, options = {} } = protocol
-  const others = [...catalog.workloads.values()].flatMap(({ file, client: type }) =>
-    file === undefined || openOther === undefined ? [] : [[type, openOther(type)]],
+  const others = [...catalog.workloads.values()].flatMap(({ origin, client: type }) =>
+    origin === undefined || openOther === undefined ? [] : [[type, openOther(type)]],
   )
   const clients = Object.entries<OpenTarget>({ ...Object.fromEntries(others), ...protocol.clients })
   const isPrimary = protocol.isLeaderOptional && !askLeader ? undefined : protocol.isPrimary

@@ -118,7 +118,7 @@ class Composed {
           this.participants,
         ),
       imageOf: ({ name }) => imageOf(file, this.serviceOf(name)),
-      spec: (node, peers) => this.spec(node.name, [...peers, ...helpers]),
+      spec: (node, peers) => this.spec(node.name, peers),
     }
   }
 

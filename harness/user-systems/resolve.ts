@@ -2,16 +2,18 @@
  * Finds the system that a user gives: by its name in the catalog, as a TypeScript file, as services of a compose
  * file, as a program, or as hosts.
  */
-import { isAbsolute, join, resolve } from 'node:path'
+import { basename, extname, isAbsolute, join, resolve } from 'node:path'
 import type { RunRecord, SystemSpec } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import { formatSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
 import { type Catalog, find, findPlugInFile, loadCatalog, loadPlugIn, namesOf } from '../catalog.ts'
 import { type ClusterKind, type Environment, realEnvironment } from '../cluster/cluster.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
+import { kindOfDefinition } from '../define.ts'
 import { UsageError } from '../errors.ts'
-import { withOwnWorkloads } from '../judge/own-workloads.ts'
-import { loadUserFile, looksLikeFile } from '../judge/user-file.ts'
+import { addDefinitions, type OwnFiles, withOwnPlugIns } from '../judge/own-plug-ins.ts'
+import { checkDefinition, findPackage, importFile, looksLikeFile } from '../judge/user-file.ts'
+import { programSpec } from '../node/spec.ts'
 import type { System } from '../plugin/system.ts'
 import { settleAll } from '../promises.ts'
 import type { RemoteEnvironment } from '../run/run.ts'
@@ -44,9 +46,9 @@ const listUnneeded = (given: UserSystem, isBuiltIn: boolean): readonly (keyof Ca
   return isBuiltIn || looksLikeFile(given) ? ['systems', 'protocols'] : []
 }
 
-/** Loads a system, a user's workload, and the plug-ins that they need. @throws UsageError */
+/** Loads a system, a user's plug-ins, and the built-in ones that they need. @throws UsageError */
 export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
-  const { system: name, userSystem: given = name, variables = {}, workloadFile } = spec
+  const { system: name, userSystem: given = name, variables = {}, workloadFile, plugIns } = spec
   const system = typeof given === 'string' ? await loadPlugIn('systems', given) : undefined
   const loaded = await loadCatalog(undefined, [
     // Workloads import the checkers that they use.
@@ -56,13 +58,15 @@ export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
   ])
   const catalog = system ? { ...loaded, systems: new Map([[given as string, system]]) } : loaded
   return resolveSystem(given, {
-    catalog: await withOwnWorkloads(catalog, workloadFile === undefined ? [] : [workloadFile]),
+    catalog,
     folder: process.cwd(),
     variables,
+    workloadFiles: workloadFile === undefined ? [] : [workloadFile],
+    plugIns,
   })
 }
 
-interface Surroundings {
+interface Surroundings extends OwnFiles {
   readonly catalog: Catalog
   /** Relative paths begin here. */
   readonly folder: string
@@ -71,6 +75,16 @@ interface Surroundings {
 
 /** Finds a system. A text is a name in the catalog or the path of a file. @throws UsageError that names the place */
 export const resolveSystem = async (
+  asked: UserSystem,
+  surroundings: Surroundings,
+): Promise<ResolvedSystem> => {
+  const catalog = await withOwnPlugIns(surroundings.catalog, surroundings)
+  const found = await findSystem(asked, { ...surroundings, catalog })
+  const { plugIns = [] } = surroundings
+  return plugIns.length === 0 ? found : { ...found, spec: { ...found.spec, plugIns: [...plugIns] } }
+}
+
+const findSystem = async (
   asked: UserSystem,
   { catalog, folder, variables }: Surroundings,
 ): Promise<ResolvedSystem> => {
@@ -97,9 +111,20 @@ export const resolveSystem = async (
     const system = find('system', catalog.systems, given)
     return { spec: { system: given }, system, catalog, source, remarks: [] }
   }
-  const { name, plugIn: system } = await loadUserFile<System>('system', at(given))
-  return { ...addToCatalog({ name, system }, given, catalog), source, remarks: [] }
+  const exports = await importFile(at(given))
+  checkDefinition('system', at(given), exports.default)
+  const name = basename(given, extname(given))
+  const system = completeSystem(exports.default as System, source.file)
+  const extended = addDefinitions(catalog, at(given), exports)
+  return { ...addToCatalog({ name, system }, given, extended), source, remarks: [] }
 }
+
+const completeSystem = (system: System, file: string): System => ({
+  // As under Docker Compose. With IPv6, names resolve to addresses on which a server with `--bind 0.0.0.0` does not listen.
+  network: () => ({ ipv6: false, fixed: {} }),
+  ...system,
+  ...(kindOfDefinition(system) === 'simulation' && { spec: programSpec(file, findPackage) }),
+})
 
 /** Adds a user's system to the catalog, under another name if schism has a system of that name. */
 const addToCatalog = (
@@ -139,7 +164,9 @@ export const chooseCluster = async (
   if (cluster !== undefined ? asked !== cluster.name : asked === 'programs' || asked === 'hosts')
     throw refuse(`cannot be combined with ${nameOption(found)}`)
   if (asked === 'sim' && !canSimulate)
-    throw refuse(`cannot simulate ${spec.system}, only the reference systems in "schism list"`)
+    throw refuse(
+      `cannot simulate ${spec.system}, only the reference systems in "schism list" and those from defineSimulation`,
+    )
   if (asked === 'vm' && source?.protocol === 'stdio')
     throw refuse(
       'cannot be combined with --client stdio, because the machine cannot reach the host',

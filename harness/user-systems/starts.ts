@@ -21,6 +21,10 @@ export const starts = {
       "npx schism test --compose docker-compose.yml --service redis --client 'stdio:bash client.sh' --workload read-write --concurrency 5 --time-limit 20",
     ],
   },
+  simulation: {
+    summary: 'a simulated system with its own fault and checker',
+    next: ['npx schism hunt ./tokens.ts --faults dead-battery --keep findings'],
+  },
   program: { summary: 'a Maelstrom node', next: [] },
 } as const satisfies Readonly<
   Record<string, { readonly summary: string; readonly next: readonly string[] }>

@@ -45,8 +45,11 @@ export const listGuestFiles = async (
 
 const writeEntry = ({ file, data, protocol }: SystemSource, catalog: Catalog): string => {
   const imports: string[] = []
-  const load = (path: string): string =>
-    `part${imports.push(`import part${imports.length + 1} from ${JSON.stringify(path)}`)}`
+  const load = (path: string, exportName = 'default'): string => {
+    const part = `part${imports.length + 1}`
+    imports.push(`import { ${exportName} as ${part} } from ${JSON.stringify(path)}`)
+    return part
+  }
   const names = {
     workloads: [...catalog.workloads.keys()],
     faults: [...catalog.faults.keys()],
@@ -54,10 +57,11 @@ const writeEntry = ({ file, data, protocol }: SystemSource, catalog: Catalog): s
   }
   const kinds = Object.entries(names).map(([kind, all]) => {
     const pairs = all.map((name) => {
-      const builtIn = findPlugInFile(kind as keyof Catalog, name)
-      const plugIn = builtIn
-        ? load(builtIn)
-        : `{ ...${load(resolve(catalog.workloads.get(name)!.file!))}, file: 'own' }`
+      const { origin } = catalog[kind as 'workloads' | 'faults']?.get(name) ?? {}
+      // The path of the host must not be part of the bundle.
+      const plugIn = origin
+        ? `{ ...${load(resolve(origin.file), origin.exportName)}, origin: { file: 'own' } }`
+        : load(findPlugInFile(kind as keyof Catalog, name)!)
       return `[${JSON.stringify(name)}, ${plugIn}]`
     })
     return `${kind}: new Map([${pairs.join()}])`

@@ -41,7 +41,8 @@ const listSpecs = (
     version: versionOf(member.name),
   }))
   const own = peers.slice(0, system.members(nodes).length)
-  return peers.map((peer) => system.spec(peer, own, options))
+  const helpers = peers.filter(({ name }) => system.helpers?.some((one) => one.name === name))
+  return peers.map((peer) => system.spec(peer, [...own, ...helpers], options))
 }
 
 /** Resets the options that only clients use to their defaults. */

@@ -1,69 +1,14 @@
 /** What faults of nodes share: their plans name nodes by `targets`, and healing starts the nodes that ended. */
-import { z } from 'zod'
-import {
-  type Ability,
-  type Cluster,
-  type ClusterFor,
-  type ClusterWith,
-  defineFault,
-  type Evidence,
-  type Fault,
-  type FaultDeclaration,
-  type Injection,
-  type Json,
-  type ProcessState,
-  type Random,
-  resolveTargets,
-  type Targets,
-  type Topology,
-  targets,
-  unknownTargets,
+import type {
+  Cluster,
+  ClusterWith,
+  Evidence,
+  Injection,
+  Json,
+  ProcessState,
 } from '../../harness/index.ts'
 
-interface NodeFault<
-  P extends Json & { readonly targets: Targets },
-  D extends Json,
-  A extends Ability,
-> extends Omit<FaultDeclaration<P, D, A>, 'unknownNodes' | 'refuses' | 'plan' | 'inject'> {
-  refuses?(plan: NoInfer<P>, topology: Topology): string | undefined
-  plan(topology: Topology, random: Random, nth: number): NoInfer<P>
-  /** Leaves out targets that must not be hit at this moment. @throws Error if none is left */
-  readonly choose?: (
-    cluster: ClusterFor<NoInfer<A>>,
-    wanted: readonly string[],
-    plan: P,
-  ) => Promise<readonly string[]>
-  /** Hits these nodes. @returns what the history records as done; nothing: the nodes */
-  readonly inject: (
-    cluster: ClusterFor<NoInfer<A>>,
-    nodes: readonly string[],
-    plan: P,
-  ) => Promise<D | undefined>
-}
-
-type Hit = { readonly targets: readonly string[] }
-
-/** A fault that hits the nodes which its plan names by `targets`. */
-export const defineNodeFault = <
-  P extends Json & { readonly targets: Targets },
-  A extends Ability,
-  D extends Json = Hit,
->({
-  choose = async (_, wanted) => wanted,
-  ...fault
-}: NodeFault<P, D, A>): Fault<P, D> =>
-  defineFault<P, D, A>({
-    ...fault,
-    unknownNodes: (plan, topology) => unknownTargets(plan.targets, topology),
-    async inject(cluster, plan) {
-      const nodes = await choose(cluster, await resolveTargets(cluster, plan.targets), plan)
-      const done = await fault.inject(cluster, nodes, plan)
-      return { targets: nodes, done: done ?? ({ targets: nodes } as Json as D) }
-    },
-  })
-
-/** The schema of a plan that says nothing but which nodes are hit. */
-export const targetsOnly = z.strictObject({ targets })
+export { defineNodeFault, targetsOnly } from '../../harness/index.ts'
 
 /** Evidence that holds when all targets show it: `2 of 3 nodes frozen`. */
 export const countEvidence = (

@@ -45,12 +45,13 @@ export const startNodes = (
   const { system } = request
   const own = parts.peers.slice(0, system.members(request.nodes).length)
   const helpers = new Set(system.helpers?.map(({ name }) => name))
+  const known = [...own, ...parts.peers.filter(({ name }) => helpers.has(name))]
   const started = new Map<string, Promise<Created>>()
   const volumes = new Map<string, Engine>()
   parts.peers.forEach((peer, nth) => {
     const isHelper = helpers.has(peer.name)
     const start = async (): Promise<Created> => {
-      const spec = system.spec(peer, own, request.options)
+      const spec = system.spec(peer, known, request.options)
       const { engine, agent } = parts.hostOf(peer.name)
       for (const { name } of spec.settings?.volumes ?? []) {
         if ((volumes.get(name) ?? engine) !== engine)

@@ -3,7 +3,7 @@ import { milliseconds, monotonicMs, realClock, sleep, wallTime } from '../../clo
 import { EnvironmentError } from '../../errors.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
-import type { ClusterNode } from '../../plugin/members.ts'
+import type { ClusterNode, Peer } from '../../plugin/members.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
 import { clusterMembership, insideOnly } from '../membership.ts'
 import type { Agent } from './agent.ts'
@@ -43,6 +43,7 @@ interface Parts {
   readonly helpers: readonly DockerNode[]
   /** The same nodes as clients and the system see them. */
   readonly peers: readonly ClusterNode[]
+  readonly helperPeers: readonly Peer[]
   readonly facts: Readonly<Record<string, string>>
   readonly request: ClusterRequest
   /** The addresses that clients come from. */

@@ -15,12 +15,13 @@ interface VersionsParts {
   readonly images: Images
   readonly nodes: readonly DockerNode[]
   readonly peers: readonly Peer[]
+  readonly helperPeers: readonly Peer[]
   readonly request: ClusterRequest
 }
 
 export const nodeVersions = (
   { steps, finish }: Upgrades,
-  { images, nodes, peers, request }: VersionsParts,
+  { images, nodes, peers, helperPeers, request }: VersionsParts,
   cluster: () => Cluster,
 ): Versions => {
   const { runId, system, options } = request
@@ -33,7 +34,7 @@ export const nodeVersions = (
     change: async (name, version) => {
       const peer = { ...findNode(peers, name), version }
       await replaceContainer(findNode(nodes, name), {
-        ...{ runId, peer, spec: system.spec(peer, own, options) },
+        ...{ runId, peer, spec: system.spec(peer, [...own, ...helperPeers], options) },
         image: images.ofVersion(version).id,
         agentImage: images.agent.name,
         labels: labelsOfRun(runId),

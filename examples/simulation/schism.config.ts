@@ -1,0 +1,9 @@
+/** `npx schism ci` repeats every finding in `findings/`, and then runs two further seeds. */
+import type { CiOptions } from 'schism'
+
+export default {
+  findings: 'findings',
+  runs: [
+    { system: './tokens.ts', faults: 'dead-battery', cluster: 'sim', timeLimit: '5s', seeds: 2 },
+  ],
+} satisfies CiOptions

@@ -1,0 +1,81 @@
+/** A checker that a user writes. Its mistakes make the verdict unknown: they never make it valid, and never end schism. */
+import type { CheckerPlugin, Limits, Verdict } from '../../checkers/core/checker.ts'
+import type { Call, History } from '../../checkers/core/history/history.ts'
+import { asDefinition } from '../define.ts'
+import { messageOf } from '../errors.ts'
+import type { DataType, DataTypes } from '../plugin/data-types.ts'
+
+export interface CheckerDeclaration<T extends DataType | undefined> {
+  /** What it checks, in one line. */
+  readonly summary: string
+  /** It judges only workloads of this data type, whose calls give `history` its type. Absent: it judges all workloads. */
+  readonly dataType?: T
+  /** A pure, synchronous function. The `ops` of an anomaly are the `index` fields of invocations. */
+  check(history: History<T extends DataType ? DataTypes[T] : Call>, limits: Limits): Verdict
+}
+
+/**
+ * Declares a checker. If a file of a run exports it, it judges that run in addition to the checkers of the workload. If
+ * `check` throws or returns no verdict, the result is unknown.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { defineChecker } from 'schism'
+ *
+ * export const positive = defineChecker({
+ *   summary: 'every id is a positive number',
+ *   dataType: 'id',
+ *   check(history) {
+ *     for (const { invoke, completion, outcome } of history.operations())
+ *       if (outcome === 'ok' && !(Number(completion!.value) > 0)) {
+ *         const summary = `got the id ${completion!.value}`
+ *         return { valid: false, anomalies: [{ type: 'not-positive', summary, ops: [invoke.index] }] }
+ *       }
+ *     return { valid: true }
+ *   },
+ * })
+ * assert.equal(positive.dataType, 'id')
+ * ```
+ */
+export const defineChecker = <T extends DataType | undefined = undefined>({
+  summary,
+  dataType,
+  check,
+}: CheckerDeclaration<T>): CheckerPlugin =>
+  asDefinition('checker', {
+    summary,
+    ...(dataType !== undefined && { dataType }),
+    check: (history: History, limits: Limits): Verdict => {
+      try {
+        const verdict = check(history as never, limits)
+        const problem = findProblem(verdict)
+        return problem === undefined ? verdict : unknown(problem)
+      } catch (error) {
+        return unknown(`threw: ${messageOf(error)}`)
+      }
+    },
+  })
+
+const unknown = (what: string): Verdict => ({ valid: 'unknown', reason: `the checker ${what}` })
+
+/** Users' files are not type-checked when they are loaded. */
+const findProblem = (verdict: Verdict | undefined): string | undefined => {
+  if (verdict?.valid === true) return undefined
+  if (verdict?.valid === 'unknown')
+    return typeof verdict.reason === 'string' ? undefined : 'returned unknown without a reason'
+  if (verdict?.valid !== false)
+    return "returned no verdict: expected { valid: true }, { valid: false, anomalies } or { valid: 'unknown', reason }, and no promise"
+  const hasProof =
+    Array.isArray(verdict.anomalies) &&
+    verdict.anomalies.length > 0 &&
+    verdict.anomalies.every(
+      ({ type, summary, ops }) =>
+        typeof type === 'string' &&
+        typeof summary === 'string' &&
+        Array.isArray(ops) &&
+        ops.every(Number.isInteger),
+    )
+  return hasProof
+    ? undefined
+    : 'found a violation, but did not describe it: expected anomalies: [{ type, summary, ops }]'
+}

@@ -1,0 +1,57 @@
+/**
+ * A user's checkers judge a run in addition to those of its workload. The run records their names, so that a later check
+ * cannot leave one out and call the run valid.
+ */
+import { resolve } from 'node:path'
+import type { RunSpec, SystemSpec } from '../../results/run.ts'
+import { type Catalog, find } from '../catalog.ts'
+import { UsageError } from '../errors.ts'
+import type { Workload } from '../plugin/workload.ts'
+
+/** The TypeScript or JavaScript files from which a run takes plug-ins. */
+export const listRunFiles = ({
+  userSystem,
+  workloadFile,
+  plugIns = [],
+}: Omit<SystemSpec, 'system'>): readonly string[] =>
+  [userSystem, workloadFile, ...plugIns].filter((file) => typeof file === 'string')
+
+/**
+ * The names of the checkers in a run's files that can judge its workload.
+ * @throws UsageError if the run is repeated, and a checker that judged it is gone
+ */
+export const chooseOwnCheckers = (
+  run: Omit<SystemSpec, 'system'> & Pick<RunSpec, 'checkers'>,
+  { client }: Workload,
+  { checkers }: Catalog,
+): string[] => {
+  const gone = run.checkers?.find((name) => checkers.get(name)?.origin === undefined)
+  if (gone !== undefined)
+    throw new UsageError(
+      `the run was judged by your own checker ${gone}, which none of its files exports now`,
+    )
+  const files = listRunFiles(run).map((file) => resolve(file))
+  return [...checkers].flatMap(([name, { origin, dataType = client }]) =>
+    origin !== undefined && files.includes(resolve(origin.file)) && dataType === client
+      ? [name]
+      : [],
+  )
+}
+
+/** The workload, whose plans also have the checkers that the run names. */
+export const withOwnCheckers = (
+  workload: Workload,
+  { checkers: names = [] }: Pick<RunSpec, 'checkers'>,
+  catalog: Pick<Catalog, 'checkers'>,
+): Workload => ({
+  ...workload,
+  plan: (context) => {
+    const plan = workload.plan(context)
+    const own = names.map((name) => {
+      // It must not take the place of another checker, and those of the whole run begin with `run-`.
+      const isTaken = name in plan.checkers || /^(run-|performance$)/.test(name)
+      return [isTaken ? `own-${name}` : name, find('checker', catalog.checkers, name).check]
+    })
+    return { ...plan, checkers: { ...Object.fromEntries(own), ...plan.checkers } }
+  },
+})

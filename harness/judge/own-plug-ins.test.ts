@@ -1,0 +1,94 @@
+/** Faults, checkers and templates from a user's files. docs/extending.md, which a test follows, has those of a system's file. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { split } from 'shlex'
+import { afterAll, describe, expect, test } from 'vitest'
+import { unlimited } from '../../checkers/core/checker.ts'
+import { History } from '../../checkers/core/history/history.ts'
+import { needsPermission } from '../queue/permission.ts'
+import { commandIn } from '../testing/command.ts'
+import { defineChecker } from './define-checker.ts'
+
+const cwd = mkdtempSync(join(tmpdir(), 'schism-own-'))
+afterAll(() => rmSync(cwd, { recursive: true }))
+const schism = (line: string) => commandIn({ cwd })(...split(line))
+const write = (name: string, text: string): void => writeFileSync(join(cwd, name), text)
+const readLatest = (name: string) =>
+  JSON.parse(readFileSync(join(cwd, 'results/runs/latest', name), 'utf8'))
+
+write(
+  'nap.ts',
+  `import { defineNodeFault, defineTemplate } from 'schism'
+  const isIn = (wanted: string) => async ({ processes }, { targets }) =>
+    ({ held: (await processes.state(targets[0])).state === wanted, summary: wanted })
+  export default defineNodeFault({
+    summary: 'pauses', needs: ['freezer'], evidence: 'paused',
+    inject: ({ processes }, nodes) => processes.pause(nodes),
+    observe: isIn('paused'),
+    heal: ({ processes, nodes }) => processes.resume(nodes.map(({ name }) => name)),
+    healed: isIn('running'),
+  })
+  export const oneNap = defineTemplate({
+    summary: 'one nap', source: 'ours', needs: {}, parameters: {},
+    schedule: () => ({ episodes: [{ at: 0.2, for: 0.2, fault: 'nap', plan: { targets: 'one' } }] }),
+  })`,
+)
+write(
+  'rules.ts',
+  `import { defineChecker } from 'schism'
+  const check = () => ({ valid: false, anomalies: [{ type: 'forbidden', summary: 'no', ops: [] }] })
+  export const noRegisters = defineChecker({ summary: 'never', dataType: 'register', check })
+  export const noSets = defineChecker({ summary: 'never', dataType: 'set', check })`,
+)
+
+describe('a built-in system with plug-ins from files', () => {
+  const RUN = 'test raft --cluster sim --workload register --time-limit 1 --rate 20 --seed 1'
+
+  test("gets the file's template and fault, and the checkers of its data type", async () => {
+    const { exitCode, stdout } = await schism(`${RUN} --template ./nap.ts --plug-in ./rules.ts`)
+    expect(exitCode, stdout).toBe(1)
+    const run = readLatest('run.json')
+    expect(run).toMatchObject({ faults: ['nap'], checkers: ['no-registers'] })
+    expect(run.command).toContain('--plug-in ./rules.ts --plug-in ./nap.ts')
+    expect(readLatest('verdict.json').anomalies).toMatchObject([{ checker: 'no-registers' }])
+    expect(needsPermission(run)).toBe(true)
+  })
+
+  test('is never checked again without its checker', async () => {
+    const without = await schism('check results/runs/latest')
+    expect(without.exitCode).toBe(254)
+    expect(without.stderr).toContain('your own checker no-registers; add --plug-in FILE')
+    expect((await schism('check results/runs/latest --plug-in ./rules.ts')).exitCode).toBe(1)
+  })
+
+  test('is never replayed without its checker', async () => {
+    const { exitCode, stderr } = await schism('replay results/runs/latest --plug-in ./nap.ts')
+    expect(exitCode).toBe(254)
+    expect(stderr).toContain('no-registers, which none of its files exports now')
+  })
+
+  test('has the same files in a configuration', async () => {
+    const entry = { system: 'raft', workload: 'set', cluster: 'sim', timeLimit: 3, rate: 10 }
+    const own = { faults: './nap.ts', plugIns: './rules.ts', expect: 'violation:forbidden' }
+    write('schism.config.ts', `export default ${JSON.stringify({ runs: [{ ...entry, ...own }] })}`)
+    const { exitCode, stderr } = await schism('ci --jobs 1')
+    expect(exitCode, stderr).toBe(0)
+    expect(stderr).toContain('raft set nap sim')
+  })
+
+  test('refuses a file without the fault that it is named for', async () => {
+    const { exitCode, stderr } = await schism(`${RUN} --faults ./rules.ts`)
+    expect([exitCode, stderr]).toEqual([254, expect.stringContaining('exports no fault')])
+  })
+})
+
+test.each<[string, () => unknown]>([
+  ['throws', () => JSON.parse('')],
+  ['returns true', () => true],
+  ['is asynchronous', async () => ({ valid: true })],
+  ['has no anomaly for its violation', () => ({ valid: false, anomalies: [] })],
+])('the verdict of a checker that %s is unknown', (_, check) => {
+  const checker = defineChecker({ summary: 'broken', check: check as never })
+  expect(checker.check(History.from([]), unlimited).valid).toBe('unknown')
+})

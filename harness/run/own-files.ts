@@ -1,0 +1,60 @@
+/** Where a parameter names a workload, a fault or a template, it may name the user's file that exports one. */
+import { resolve } from 'node:path'
+import { defined } from '../../results/defined.ts'
+import type { SystemSpec } from '../../results/run.ts'
+import type { RunParameters } from '../../results/run-parameters.ts'
+import type { Catalog } from '../catalog.ts'
+import { UsageError } from '../errors.ts'
+import { looksLikeFile } from '../judge/user-file.ts'
+
+type Naming = Partial<Pick<RunParameters, 'workload' | 'faults' | 'template'>>
+
+/** Splits `FILE:key=value,…` before the colon. */
+const splitTemplate = (asked: string): readonly [name: string, rest: string] => {
+  const [name = ''] = asked.split(':')
+  return [name, asked.slice(name.length)]
+}
+
+/** The files that a run with these parameters must load. @param more the files of `--plug-in` */
+export const specifyFiles = (
+  { workload = '', faults = [], template = '' }: Naming,
+  more: readonly string[] = [],
+): Pick<SystemSpec, 'workloadFile' | 'plugIns'> => {
+  const named = [...faults, splitTemplate(template)[0]].filter(looksLikeFile)
+  const plugIns = [...new Set([...more, ...named])]
+  return {
+    ...(looksLikeFile(workload) && { workloadFile: workload }),
+    ...(plugIns.length > 0 && { plugIns }),
+  }
+}
+
+/** Changes the paths among faults and in a template. */
+export const mapFiles = <P extends Naming>(
+  parameters: P,
+  change: (file: string, kind: 'faults' | 'templates') => readonly string[],
+): P => {
+  const faults = parameters.faults?.flatMap((one) =>
+    looksLikeFile(one) ? change(one, 'faults') : [one],
+  )
+  const [name, rest] = splitTemplate(parameters.template ?? '')
+  if (!looksLikeFile(name)) return { ...parameters, ...defined({ faults }) }
+  const [first, ...others] = change(name, 'templates')
+  if (others.length > 0)
+    throw new UsageError(
+      `--template ${name}: exports ${[first, ...others].join(', ')}: name one, and add --plug-in ${name}`,
+    )
+  return { ...parameters, ...defined({ faults }), template: first + rest }
+}
+
+/** Replaces the files among faults and in a template by the names of what they export. @throws UsageError */
+export const nameFiles = <P extends Naming>(parameters: P, catalog: Catalog): P =>
+  mapFiles(parameters, (file, kind) => {
+    const names = [...catalog[kind]].flatMap(([name, { origin }]) =>
+      origin !== undefined && resolve(origin.file) === resolve(file) ? [name] : [],
+    )
+    if (names.length === 0) throw new UsageError(`${file}: exports no ${kind.slice(0, -1)}`)
+    return names
+  })
+
+export const formatPlugIns = (files: readonly string[] = []): readonly string[] =>
+  files.flatMap((file) => ['--plug-in', file])

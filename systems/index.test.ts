@@ -1,0 +1,32 @@
+/** Built-in systems as parts. docs/extending.md, which a test follows, runs one in containers. */
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { withParts } from '../harness/index.ts'
+import { etcd, nats, postgres, redisSentinel } from './index.ts'
+
+const own = (await postgres()).system
+
+test('the entry imports systems and clients only on demand', () => {
+  const text = readFileSync(new URL('./index.ts', import.meta.url), 'utf8')
+  expect(text.match(/^\S.* from '.*'/gm)).toEqual(["} from '../harness/index.ts'"])
+})
+
+test('a part starts as it does alone, with its own version and options, and takes no clients', async () => {
+  const part = await redisSentinel({ version: '8.0', options: { 'down-after-ms': 777 } })
+  const system = withParts(own, { redis: part })
+  const peers = system.members(1).map((member) => ({ ...member, address: member.name }))
+  expect(peers.filter(({ serves }) => serves).map(({ name }) => name)).toEqual(['p1'])
+  const sentinel = peers.find(({ role }) => role === 'redis-sentinel')!
+  const [configuration] = Object.values(system.spec(sentinel, peers, {}).files!)
+  expect(configuration).toContain('sentinel monitor primary r1 6379 2')
+  expect(configuration).toContain('down-after-milliseconds primary 777')
+  expect(system.imageOf!(sentinel)).toBe(part.system.versions!['8.0.2'])
+  expect(system.imageOf!(peers[0]!)).toBeUndefined()
+})
+
+test('wrong parts are refused', async () => {
+  const [a, b] = [await etcd(), await nats()]
+  expect(() => withParts(own, { a, b })).toThrow('part a and the part b both have a node named n1')
+  expect(() => withParts(own, { a: { ...a, nodes: 99 } })).toThrow('part a: found 99 nodes')
+  expect(() => withParts(own, { a: etcd() as never })).toThrow('await')
+})

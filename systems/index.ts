@@ -1,0 +1,325 @@
+/**
+ * `schism/systems`: the systems and clients that come with schism, as parts of a user's system. Each function loads its
+ * driver when it is called, so this file loads none, and a bundle contains only those that it uses.
+ */
+import {
+  type ClientSettings,
+  type Part,
+  type PartSettings,
+  type ProtocolClients,
+  protocolClients,
+} from '../harness/index.ts'
+
+/**
+ * Consul, as a part for `withParts`. Its servers are `c1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { consul } from 'schism/systems'
+ *
+ * const { system } = await consul()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'c1')
+ * ```
+ */
+export const consul = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./consul/index.ts')).default,
+})
+
+/**
+ * etcd, as a part for `withParts`. Its servers are `n1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { etcd } from 'schism/systems'
+ *
+ * const { system } = await etcd()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'n1')
+ * ```
+ */
+export const etcd = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./etcd/index.ts')).default,
+})
+
+/**
+ * MariaDB with Galera, as a part for `withParts`. Its servers are `g1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { galera } from 'schism/systems'
+ *
+ * const { system } = await galera()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'g1')
+ * ```
+ */
+export const galera = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./sql/galera/index.ts')).default,
+})
+
+/**
+ * MariaDB, as a part for `withParts`. Its servers are `m1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { mariadb } from 'schism/systems'
+ *
+ * const { system } = await mariadb()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'm1')
+ * ```
+ */
+export const mariadb = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./sql/mariadb/index.ts')).default,
+})
+
+/**
+ * NATS with JetStream, as a part for `withParts`. Its servers are `n1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { nats } from 'schism/systems'
+ *
+ * const { system } = await nats()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'n1')
+ * ```
+ */
+export const nats = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./nats/index.ts')).default,
+})
+
+/**
+ * PostgreSQL, as a part for `withParts`. Its servers are `p1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { postgres } from 'schism/systems'
+ *
+ * const { system } = await postgres()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'p1')
+ * ```
+ */
+export const postgres = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./sql/postgres/index.ts')).default,
+})
+
+/**
+ * PostgreSQL with replicas, as a part for `withParts`. Its servers are `p1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { postgresReplicated } from 'schism/systems'
+ *
+ * const { system } = await postgresReplicated()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'p1')
+ * ```
+ */
+export const postgresReplicated = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./sql/postgres-replicated/index.ts')).default,
+})
+
+/**
+ * RabbitMQ, as a part for `withParts`. Its servers are `n1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { rabbitmq } from 'schism/systems'
+ *
+ * const { system } = await rabbitmq()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'n1')
+ * ```
+ */
+export const rabbitmq = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./rabbitmq/index.ts')).default,
+})
+
+/**
+ * Redis Cluster, as a part for `withParts`. Its servers are `r1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { redisCluster } from 'schism/systems'
+ *
+ * const { system } = await redisCluster()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'r1')
+ * ```
+ */
+export const redisCluster = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./redis/redis-cluster/index.ts')).default,
+})
+
+/**
+ * Redis with three Sentinels (`s1`, `s2`, `s3`, port 26379, name `primary`), as a part for `withParts`. Its servers are `r1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { redisSentinel } from 'schism/systems'
+ *
+ * const { system } = await redisSentinel()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'r1')
+ * ```
+ */
+export const redisSentinel = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./redis/redis-sentinel/index.ts')).default,
+})
+
+/**
+ * Tarantool, as a part for `withParts`. Its servers are `t1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { tarantool } from 'schism/systems'
+ *
+ * const { system } = await tarantool()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 't1')
+ * ```
+ */
+export const tarantool = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./tarantool/index.ts')).default,
+})
+
+/**
+ * Valkey with three Sentinels, as `redisSentinel`, as a part for `withParts`. Its servers are `r1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { valkey } from 'schism/systems'
+ *
+ * const { system } = await valkey()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'r1')
+ * ```
+ */
+export const valkey = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./redis/valkey/index.ts')).default,
+})
+
+/**
+ * Valkey Cluster, as a part for `withParts`. Its servers are `r1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { valkeyCluster } from 'schism/systems'
+ *
+ * const { system } = await valkeyCluster()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'r1')
+ * ```
+ */
+export const valkeyCluster = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./redis/valkey-cluster/index.ts')).default,
+})
+
+/**
+ * ZooKeeper, as a part for `withParts`. Its servers are `z1` and so on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { zookeeper } from 'schism/systems'
+ *
+ * const { system } = await zookeeper()
+ * assert.equal(system.members(system.sizes.default)[0]?.name, 'z1')
+ * ```
+ */
+export const zookeeper = async (settings: PartSettings = {}): Promise<Part> => ({
+  ...settings,
+  system: (await import('./zookeeper/index.ts')).default,
+})
+
+/**
+ * The clients of `--client etcd`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { etcdClients } from 'schism/systems'
+ *
+ * const claims = { register: { model: 'linearizable', says: 'our design' } } as const
+ * const { clients } = await etcdClients({ claims })
+ * assert.deepEqual(Object.keys(clients), ['register'])
+ * ```
+ */
+export const etcdClients = async (settings: ClientSettings): Promise<ProtocolClients> =>
+  protocolClients((await import('./protocols/etcd.ts')).default, settings)
+
+/**
+ * The clients of `--client http`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { httpClients } from 'schism/systems'
+ *
+ * const claims = { set: { model: 'linearizable', says: 'our design' } } as const
+ * const { clients } = await httpClients({ port: 8080, claims })
+ * assert.deepEqual(Object.keys(clients), ['set'])
+ * ```
+ */
+export const httpClients = async (settings: ClientSettings): Promise<ProtocolClients> =>
+  protocolClients((await import('./protocols/http.ts')).default, settings)
+
+/**
+ * The clients of `--client mysql`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { mysqlClients } from 'schism/systems'
+ *
+ * const claims = { register: { model: 'linearizable', says: 'our design' } } as const
+ * const { clients } = await mysqlClients({ claims })
+ * assert.deepEqual(Object.keys(clients), ['register'])
+ * ```
+ */
+export const mysqlClients = async (settings: ClientSettings): Promise<ProtocolClients> =>
+  protocolClients((await import('./protocols/mysql.ts')).default, settings)
+
+/**
+ * The clients of `--client postgres`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { postgresClients } from 'schism/systems'
+ *
+ * const claims = { register: { model: 'linearizable', says: 'our design' } } as const
+ * const { clients } = await postgresClients({ claims })
+ * assert.deepEqual(Object.keys(clients), ['register'])
+ * ```
+ */
+export const postgresClients = async (settings: ClientSettings): Promise<ProtocolClients> =>
+  protocolClients((await import('./protocols/postgres.ts')).default, settings)
+
+/**
+ * The clients of `--client redis`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { redisClients } from 'schism/systems'
+ *
+ * const claims = { set: { model: 'linearizable', says: 'our design' } } as const
+ * const { clients } = await redisClients({ claims })
+ * assert.deepEqual(Object.keys(clients), ['set'])
+ * ```
+ */
+export const redisClients = async (settings: ClientSettings): Promise<ProtocolClients> =>
+  protocolClients((await import('./protocols/redis.ts')).default, settings)
+
+/**
+ * The clients of `--client stdio`, to be spread into `defineSystem`. @throws UsageError as `protocolClients` does
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { stdioClients } from 'schism/systems'
+ *
+ * const claims = { set: { model: 'linearizable', says: 'our design' } } as const
+ * const { clients } = await stdioClients({ port: 80, argument: './client', claims })
+ * assert.deepEqual(Object.keys(clients), ['set'])
+ * ```
+ */
+export const stdioClients = async (settings: ClientSettings): Promise<ProtocolClients> =>
+  protocolClients((await import('./protocols/stdio/index.ts')).default, settings)
