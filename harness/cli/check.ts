@@ -111,14 +111,10 @@ async function checkHistories(
   signal: AbortSignal,
 ): Promise<readonly Conclusion[]> {
   const choice = parseChoice(args)
-  const workloadFiles = args.workload === undefined ? [] : [args.workload]
-  if (workloadFiles.length + args['plug-in'].length > 0) {
-    const { chooseOwnFiles } = await import('../judge/own-plug-ins.ts')
-    await chooseOwnFiles({ workloadFiles, plugIns: args['plug-in'] })
-  }
+  const ownFiles = await readOwnFiles(args)
   if (args.witness && !args.json) throw new UsageError('--witness: only works with --json')
   const show = args.witness ? ('witness' as const) : undefined
-  const how = { ...readOptionsOf(args), ...defined({ choice, show }) }
+  const how = { ...readOptionsOf(args), ...defined({ choice, show, ownFiles }) }
   const paths = await Promise.all(args.input.map((text) => findHistory(args, text)))
   const inputs = paths.map((path): JudgeInput => ({ path, ...how }))
   const threads = Math.min(inputs.length, availableParallelism())
@@ -170,6 +166,15 @@ const printVerdicts = async (
   }
   if (how === 'json') printJson({ results })
   return results
+}
+
+/** Loads the files once, so that a mistake in them is reported before any history is read. @throws UsageError */
+const readOwnFiles = async (args: CheckArguments): Promise<JudgeInput['ownFiles']> => {
+  const { workload, 'plug-in': plugIns } = args
+  if (workload === undefined && plugIns.length === 0) return undefined
+  const ownFiles = { workloadFiles: workload === undefined ? [] : [workload], plugIns }
+  await (await import('../judge/own-plug-ins.ts')).loadNamed({ ownFiles })
+  return ownFiles
 }
 
 /** The model and settings given by options; undefined if there are none. */

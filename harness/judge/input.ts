@@ -22,6 +22,8 @@ export interface JudgeInput extends ReadOptions {
   /** A run's folder, a history file, or `-` for standard input. */
   readonly path: string
   readonly choice?: CheckerChoice
+  /** The files with plug-ins that the user has named for this check. */
+  readonly ownFiles?: OwnFiles
   /** Adds a linearization to the verdict, or the longest partial one. */
   readonly show?: 'witness'
   /** What went wrong around a run that has just ended; absent: read from its stored verdict. */
@@ -32,6 +34,12 @@ export interface JudgeInput extends ReadOptions {
   readonly isReadOnly?: boolean
   /** The verdict, if only its report is needed. */
   readonly verdict?: VerdictRecord
+}
+
+export interface OwnFiles {
+  /** Their default exports are workloads. */
+  readonly workloadFiles?: readonly string[] | undefined
+  readonly plugIns?: readonly string[] | undefined
 }
 
 /** The output of a check: only the verdict, also a report, or a report page only if the run is not valid. */

@@ -22,7 +22,7 @@ export const listRunFiles = ({
  */
 export const chooseOwnCheckers = (
   run: Omit<SystemSpec, 'system'> & Pick<RunSpec, 'checkers'>,
-  { client }: Workload,
+  workload: Workload,
   { checkers }: Catalog,
 ): string[] => {
   const gone = run.checkers?.find((name) => checkers.get(name)?.origin === undefined)
@@ -31,12 +31,15 @@ export const chooseOwnCheckers = (
       `the run was judged by your own checker ${gone}, which none of its files exports now`,
     )
   const files = listRunFiles(run).map((file) => resolve(file))
-  return [...checkers].flatMap(([name, { origin, dataType = client }]) =>
-    origin !== undefined && files.includes(resolve(origin.file)) && dataType === client
-      ? [name]
-      : [],
+  const own = [...checkers].filter(
+    ([, { origin }]) => origin && files.includes(resolve(origin.file)),
   )
+  return listSuitable(workload, new Map(own))
 }
+
+/** The names of the checkers that can judge a workload. */
+export const listSuitable = ({ client }: Workload, checkers: Catalog['checkers']): string[] =>
+  [...checkers].flatMap(([name, { dataType = client }]) => (dataType === client ? [name] : []))
 
 /** The workload, whose plans also have the checkers that the run names. */
 export const withOwnCheckers = (

@@ -2,6 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { execa } from 'execa'
 import { split } from 'shlex'
 import { afterAll, describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
@@ -56,7 +57,12 @@ describe('a built-in system with plug-ins from files', () => {
   })
 
   test('is never checked again without its checker', async () => {
-    const without = await schism('check results/runs/latest')
+    // In another process, because this one has loaded the file.
+    const bin = join(import.meta.dirname, '../../bin/schism.mjs')
+    const without = await execa('node', [bin, 'check', 'results/runs/latest'], {
+      cwd,
+      reject: false,
+    })
     expect(without.exitCode).toBe(254)
     expect(without.stderr).toContain('your own checker no-registers; add --plug-in FILE')
     expect((await schism('check results/runs/latest --plug-in ./rules.ts')).exitCode).toBe(1)

@@ -2,18 +2,18 @@
  * Plug-ins from a user's files. Every workload, fault, template and checker that such a file exports joins the catalog.
  * The default export is named after the file, and any other after itself: `deadBattery` is `dead-battery`.
  *
- * The thread that judges a run loads the files again. It gets their paths from the thread that started it, and never from
- * `run.json`: checking a run that somebody has sent must not execute their code.
+ * The thread that judges a run loads the files again. It loads only those that the thread that started it has loaded,
+ * whatever `run.json` says: checking a run that somebody has sent must not execute their code.
  */
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import type { CheckerPlugin } from '../../checkers/core/checker.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { type Catalog, namesOf, type Origin } from '../catalog.ts'
 import { kindOfDefinition } from '../define.ts'
 import { UsageError } from '../errors.ts'
 import type { Workload } from '../plugin/workload.ts'
-import { listRunFiles, withOwnCheckers } from './own-checkers.ts'
+import type { JudgeInput, OwnFiles } from './input.ts'
+import { listRunFiles, listSuitable, withOwnCheckers } from './own-checkers.ts'
 import { checkDefinition, type Exports, importFile } from './user-file.ts'
 
 /** The member of the catalog for each kind of definition. A run has one system, so systems are not collected. */
@@ -33,10 +33,10 @@ const NONE: Definitions = {
   checkers: new Map(),
 }
 
-const CHOSEN = 'files that the user has chosen'
+const LOADED = 'files of the user that this process has loaded'
 
-/** Absolute paths, the latest first. */
-const listChosen = (): readonly string[] => (getEnvironmentData(CHOSEN) as string[]) ?? []
+/** Absolute paths. */
+const listLoaded = (): readonly string[] => (getEnvironmentData(LOADED) as string[]) ?? []
 
 /**
  * Adds what a loaded file defines, and lets threads that start from now on load it too.
@@ -53,7 +53,7 @@ export const addDefinitions = <C extends Definitions>(
   let all = catalog
   for (const [exportName, found] of Object.entries(exports)) {
     const isDefault = exportName === 'default'
-    const kind = isDefault && isWorkloadFile ? 'workload' : findKind(found, isDefault)
+    const kind = isDefault && isWorkloadFile ? 'workload' : findKind(found)
     if (kind === undefined) continue
     checkDefinition(kind, isDefault ? file : `${file}: ${exportName}`, found)
     const plugIn = {
@@ -63,15 +63,13 @@ export const addDefinitions = <C extends Definitions>(
     }
     all = addPlugIn(all, kind, plugIn)
   }
-  setEnvironmentData(CHOSEN, [...new Set([resolve(file), ...listChosen()])])
+  setEnvironmentData(LOADED, [...new Set([resolve(file), ...listLoaded()])])
   return all
 }
 
-const findKind = (found: unknown, isDefault: boolean): Kind | undefined => {
+const findKind = (found: unknown): Kind | undefined => {
   const kind = kindOfDefinition(found)
-  if (kind !== undefined) return kind in places ? (kind as Kind) : undefined
-  // A workload's own file may export a plain object.
-  return isDefault && typeof found === 'object' && found && 'safe' in found ? 'workload' : undefined
+  return kind === 'simulation' ? undefined : kind
 }
 
 const addPlugIn = <C extends Definitions>(
@@ -95,11 +93,6 @@ const addPlugIn = <C extends Definitions>(
 const toKebabCase = (name: string): string =>
   name.replaceAll(/(?<=[a-z\d])(?=[A-Z])|_/g, '-').toLowerCase()
 
-export interface OwnFiles {
-  readonly workloadFiles?: readonly string[] | undefined
-  readonly plugIns?: readonly string[] | undefined
-}
-
 /** Adds what these files define. @throws UsageError, also for a file that defines nothing */
 export const withOwnPlugIns = async <C extends Definitions>(
   catalog: C,
@@ -118,62 +111,43 @@ export const withOwnPlugIns = async <C extends Definitions>(
   return all
 }
 
-/** Lets threads that start from now on judge with what these files define. @throws UsageError */
-export const chooseOwnFiles = async (files: OwnFiles): Promise<void> =>
-  void (await withOwnPlugIns(NONE, files))
+/** What the files of `schism check` define. @throws UsageError */
+export const loadNamed = ({ ownFiles = {} }: Pick<JudgeInput, 'ownFiles'>): Promise<Definitions> =>
+  withOwnPlugIns(NONE, ownFiles)
 
-/** Loads chosen files until `hasAll` is satisfied. The first file that has a name decides what it means. */
-const loadChosen = async (
-  preferred: readonly string[],
-  hasAll: (found: Definitions) => boolean,
-): Promise<Definitions> => {
-  const chosen = listChosen()
-  const first = preferred.map((file) => resolve(file)).filter((file) => chosen.includes(file))
+/** What the user has named for this check, or else the files of the run that this process has loaded to execute it. */
+const loadForRun = async (run: RunRecord, input: JudgeInput): Promise<Definitions> => {
+  if (input.ownFiles !== undefined) return loadNamed(input)
   let all = NONE
-  for (const file of new Set([...first, ...chosen])) {
-    if (hasAll(all)) break
-    const { workloads, checkers } = addDefinitions(NONE, file, await importFile(file))
-    all = {
-      ...all,
-      workloads: new Map([...workloads, ...all.workloads]),
-      checkers: new Map([...checkers, ...all.checkers]),
-    }
-  }
+  for (const file of listRunFiles(run))
+    if (listLoaded().includes(resolve(file)))
+      all = addDefinitions(all, file, await importFile(file), file === run.workloadFile)
   return all
 }
 
 /**
  * The workload of a run, with the user's checkers.
- * @param path where the run is
  * @param builtIn its workload, if that comes with schism
  * @throws UsageError if the user has not named a file that the run needs
  */
 export const findOwnWorkload = async (
   run: RunRecord,
-  path: string,
+  input: JudgeInput,
   builtIn: Workload | undefined,
 ): Promise<Workload> => {
-  const findWorkload = ({ workloads }: Definitions) => builtIn ?? workloads.get(run.workload)
-  const findMissing = ({ checkers }: Definitions) => run.checkers?.find((one) => !checkers.has(one))
-  const own = await loadChosen(
-    listRunFiles(run),
-    (found) => findWorkload(found) !== undefined && findMissing(found) === undefined,
-  )
-  const workload = findWorkload(own)
+  const own = await loadForRun(run, input)
+  const workload = builtIn ?? own.workloads.get(run.workload)
   if (workload === undefined) {
     const option = run.workloadFile === undefined ? '--plug-in' : '--workload'
     throw new UsageError(
-      `${path}: unknown workload ${run.workload}; if it is your own, add ${option} FILE`,
+      `${input.path}: unknown workload ${run.workload}; if it is your own, add ${option} FILE`,
     )
   }
-  const missing = findMissing(own)
+  const missing = run.checkers?.find((name) => !own.checkers.has(name))
   if (missing !== undefined)
     throw new UsageError(
-      `${path}: the run was judged by your own checker ${missing}; add --plug-in FILE with the file that exports it`,
+      `${input.path}: the run was judged by your own checker ${missing}; add --plug-in FILE with the file that exports it`,
     )
-  return withOwnCheckers(workload, run, own)
+  // A checker that is newer than the run judges it too.
+  return withOwnCheckers(workload, { checkers: listSuitable(workload, own.checkers) }, own)
 }
-
-/** A checker from the files that the user has named; undefined if they have none of this name. */
-export const findOwnChecker = async (name: string): Promise<CheckerPlugin | undefined> =>
-  (await loadChosen([], ({ checkers }) => checkers.has(name))).checkers.get(name)

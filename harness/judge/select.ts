@@ -55,9 +55,9 @@ export const selectCheckers = async (
     const kind = run.cluster === 'programs' ? 'programWorkloads' : 'workloads'
     const builtIn = await loadPlugIn(kind, run.workload)
     const workload =
-      builtIn !== undefined && run.checkers === undefined
+      builtIn !== undefined && (run.checkers ?? input.ownFiles) === undefined
         ? builtIn
-        : await (await import('./own-plug-ins.ts')).findOwnWorkload(run, input.path, builtIn)
+        : await (await import('./own-plug-ins.ts')).findOwnWorkload(run, input, builtIn)
     return { ...planCheckersWithNotes(run, workload), availability }
   }
   if (choice?.model === undefined) return {}
