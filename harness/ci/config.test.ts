@@ -178,7 +178,7 @@ describe('errors are one line', () => {
     ],
     [
       { runs: [{ system: 'etcd', cluster: 'sim' }] },
-      'runs.0: --cluster sim: cannot simulate etcd, only the reference systems in "schism list"',
+      'runs.0: --cluster sim: cannot simulate etcd, only the reference systems in "schism list" and those from defineSimulation',
     ],
     [{ runs: [{ system: './nowhere.ts' }] }, /runs\.0: .*nowhere\.ts: no such file/],
     [{ runs: [run], findings: 'nowhere' }, 'findings: nowhere: no such folder'],
