@@ -68,6 +68,11 @@ describe('a built-in system with plug-ins from files', () => {
     expect((await schism('check results/runs/latest --plug-in ./rules.ts')).exitCode).toBe(1)
   })
 
+  test('can be checked by the checkers of a file alone', async () => {
+    const { stdout } = await schism('check results/runs/latest --model ./rules.ts --json')
+    expect(Object.keys(JSON.parse(stdout).results[0].checkers)).toContain('no-sets')
+  })
+
   test('is never replayed without its checker', async () => {
     const { exitCode, stderr } = await schism('replay results/runs/latest --plug-in ./nap.ts')
     expect(exitCode).toBe(254)

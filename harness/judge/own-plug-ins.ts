@@ -111,6 +111,9 @@ export const withOwnPlugIns = async <C extends Definitions>(
   return all
 }
 
+export const listCheckers = (file: string, exports: Exports): Catalog['checkers'] =>
+  addDefinitions(NONE, file, exports).checkers
+
 /** What the files of `schism check` define. @throws UsageError */
 export const loadNamed = ({ ownFiles = {} }: Pick<JudgeInput, 'ownFiles'>): Promise<Definitions> =>
   withOwnPlugIns(NONE, ownFiles)

@@ -61,20 +61,42 @@ export const selectCheckers = async (
     return { ...planCheckersWithNotes(run, workload), availability }
   }
   if (choice?.model === undefined) return {}
-  const { model } = choice
-  return chooseCheckers({ ...choice, model }, await loadOwnModel(model))
+  const chosen = await chooseWithFile({ ...choice, model: choice.model })
+  if (input.ownFiles === undefined) return chosen
+  const { checkers } = await (await import('./own-plug-ins.ts')).loadNamed(input)
+  const own = [...checkers].map(([name, { check }]) => [
+    name in chosen ? `own-${name}` : name,
+    check,
+  ])
+  return { ...chosen, ...Object.fromEntries(own) }
 }
 
 /** Whether `--model` names a file. No built-in name has a dot. */
 const isModelFile = (name: string): boolean => /[./\\]/.test(name)
 
-/** The model that a user's file exports; undefined for the name of a built-in one. @throws OptionError */
-const loadOwnModel = async (name: string): Promise<Model | undefined> => {
-  if (!isModelFile(name)) return undefined
+/** As `chooseCheckers`, but `--model` may be a user's file that exports a model or checkers. @throws OptionError */
+const chooseWithFile = async (
+  choice: CheckerChoice & { readonly model: string },
+): Promise<Readonly<Record<string, Checker>>> => {
+  const { model: name, hasRealTime: _, ...settings } = choice
+  if (!isModelFile(name)) return chooseCheckers(choice)
+  const { model, checkers } = await loadModelFile(name)
+  if (model !== undefined) return chooseCheckers(choice, model)
+  if (Object.keys(settings).length > 0)
+    throw new OptionError(`--model ${name}: your own checkers take no levels or other settings`)
+  return Object.fromEntries([...checkers].map(([own, { check }]) => [own, check]))
+}
+
+/** The checkers that a user's file exports, or else its model. @throws OptionError */
+const loadModelFile = async (file: string) => {
   const { importFile } = await import('./user-file.ts')
+  const { listCheckers } = await import('./own-plug-ins.ts')
   const { adaptModel } = await import('./own-model.ts')
   try {
-    return adaptModel((await importFile(name)).default, { place: name, isForFiles: true })
+    const exports = await importFile(file)
+    const checkers = listCheckers(file, exports)
+    if (checkers.size > 0) return { checkers }
+    return { checkers, model: adaptModel(exports.default, { place: file, isForFiles: true }) }
   } catch (error) {
     throw error instanceof UsageError ? new OptionError(error.message) : error
   }
@@ -98,7 +120,9 @@ export const selectModel = async (input: JudgeInput, history: History): Promise<
   const choice =
     asked?.model === undefined ? { ...inferModel(input.path, history), ...asked } : asked
   const { model: name = 'register' } = choice
-  const model = (await loadOwnModel(name)) ?? (await loadPlugIn('models', name))
+  const model = isModelFile(name)
+    ? (await loadModelFile(name)).model
+    : await loadPlugIn('models', name)
   if (model === undefined) throw await noModel(name, 'witness')
   return chosenModel(model, choice)
 }
