@@ -1,4 +1,4 @@
-/** docs/replay.md in a real machine, from an empty cache. */
+/** A stored finding and docs/replay.md in a real machine, from an empty cache. Both use the same snapshot. */
 import {
   mkdirSync,
   mkdtempSync,
@@ -13,13 +13,19 @@ import { getPriority, setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { execa } from 'execa'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { MOST_DELAY_US } from '../../results/machine.ts'
 import { perform, readGuide } from '../testing/guide.ts'
 import { cleanMachineCache, machineCache } from './cache.ts'
 
+const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-replay-'))
 process.env.XDG_CACHE_HOME = join(folder, 'cache')
+beforeAll(() => {
+  // The machine does not notice a busy host, but tests in containers would notice the machine.
+  // .ci/run starts these tests earlier, so that they end before most of those begin.
+  if (process.env.CI === undefined) setPriority(Math.max(5, getPriority()))
+})
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 /** Waits until QEMU handles SIGALRM (bit 13 of its mask), which would kill it before. Prints how many signals it sent. */
@@ -52,15 +58,31 @@ const replayUnderSignals = async (finding: string): Promise<string> => {
   return (await replaying).stdout
 }
 
+test('two replays of a stored finding share a new snapshot, and give the same history', async () => {
+  const words = [
+    'replay',
+    'examples/etcd-stale-read',
+    '--runs',
+    '2',
+    '--store',
+    join(folder, 'example'),
+  ]
+  const { exitCode, all } = await execa('node', ['bin/schism.mjs', ...words], {
+    cwd: root,
+    reject: false,
+    all: true,
+    env: { NO_COLOR: '1' },
+  })
+  expect(exitCode, all).toBe(1)
+  expect(all).toMatch(/^found +stale-read/m)
+  expect(all).not.toContain('replays differ')
+  // It is the recorded history, unless schism or Debian's packages have changed since.
+  expect(all).toMatch(/^2 of 2 replays gave the recorded|these inputs have changed/m)
+}, 2_400_000)
+
 test('the guide leads from a violation to the log line, and its finding replays exactly', async () => {
-  // The machine does not notice a busy host, but tests in containers would notice the machine.
-  // .ci/run starts this test earlier, so that it ends before most of those begin.
-  if (process.env.CI === undefined) setPriority(Math.max(5, getPriority()))
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
-  symlinkSync(
-    join(import.meta.dirname, '../../bin/schism.mjs'),
-    join(folder, 'node_modules/.bin/schism'),
-  )
+  symlinkSync(join(root, 'bin/schism.mjs'), join(folder, 'node_modules/.bin/schism'))
   const { steps } = readGuide('replay.md')[0]!
   expect(steps).toHaveLength(5)
   for (const step of steps) await perform(step, folder)
