@@ -3,11 +3,16 @@ import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import ClosingLine from './scripts/closing-line.ts'
+import { plainExports } from './scripts/plain-exports.ts'
 import { engineAnswers } from './scripts/setup.mjs'
 
 const exclude = ['node_modules/**', 'dist/**', 'results/runs/**']
-/** By its address: workers are started in other folders, too. */
-const execArgv = ['--import', import.meta.resolve('tsx')]
+
+/** Node loads the built code itself. */
+const server = { deps: { external: [/\/dist\//] } }
+
+/** For tests that download nothing: Node reads these certificates at every start, which triples the time that it takes. */
+const env = { NODE_EXTRA_CA_CERTS: '' }
 
 /** A busy machine needs time; one that is not never waits that long. */
 const expect = { poll: { timeout: 30_000 } }
@@ -23,6 +28,7 @@ const slow = [
 ]
 
 const unit = {
+  plugins: [plainExports],
   test: {
     name: 'unit',
     setupFiles: ['./scripts/test-seed.ts'],
@@ -37,7 +43,8 @@ const unit = {
     isolate: false,
     // Some files mostly wait for the processes that they start.
     maxWorkers: availableParallelism() + 1,
-    server: { deps: { external: [/\/dist\//] } },
+    server,
+    env,
     testTimeout: 180_000,
   },
 }
@@ -48,7 +55,7 @@ const docker = {
     name: 'docker',
     include: ['**/*.docker.test.ts'],
     exclude,
-    execArgv,
+    server,
     expect,
     maxWorkers: 3,
     sequence: { groupOrder: 1 },
@@ -58,11 +65,13 @@ const docker = {
 }
 
 const browser = {
+  plugins: [plainExports],
   test: {
     name: 'browser',
     include: ['**/*.browser.test.ts'],
     exclude,
-    execArgv,
+    server,
+    env,
     expect,
     fileParallelism: false,
     sequence: { groupOrder: 2 },
@@ -106,13 +115,16 @@ const chromium = unless(
   'there is no /usr/bin/chromium, so the report is not opened in a browser (apt-get install chromium)',
 )
 
-/** These take minutes. If one of them began last, the others would wait for it. */
-const LONGEST =
-  /\/(machine|conformance|guide|isolated-leader)\.docker\.test|\/(programs|queue|campaign|exit-codes)\.test/
+/** Vitest begins with the largest files. These take long for their size: if one began last, the others would wait for it. */
+const LONGEST = [
+  /\/(machine|conformance|guide|random-schedules|hunt|queue|known-bug|versions|replay|ci)\.docker\.test/,
+  /\/(programs|queue|campaign|exit-codes|hunt\/memory|hunt\/determinism|transactional-store)\.test/,
+]
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => Number(!LONGEST.test(moduleId))
+    const rank = ({ moduleId }: TestSpecification): number =>
+      Number(!LONGEST.some((names) => names.test(moduleId)))
     return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
   }
 }
