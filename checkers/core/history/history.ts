@@ -233,7 +233,7 @@ export type EventInput<C extends Call = Call> = C & {
 /** Builds a history event by event, in amortised O(1) each. */
 export class HistoryBuilder<C extends Call = Call> {
   private length = 0
-  private capacity = 1024
+  private capacity = 32
   private index = new Float64Array(this.capacity)
   private time = new Float64Array(this.capacity)
   private type = new Uint8Array(this.capacity)

@@ -36,8 +36,8 @@ export class Values {
 
   constructor(
     /** Kind and code of each value; may be longer than `length`. */
-    public kind = new Uint8Array(1024),
-    public code = new Int32Array(1024),
+    public kind = new Uint8Array(32),
+    public code = new Int32Array(32),
     /** What the lists of two and three hold, one after another. */
     public elements = new Int32Array(64),
     readonly transactions = new MicroOperations(),
