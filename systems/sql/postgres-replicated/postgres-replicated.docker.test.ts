@@ -10,6 +10,8 @@ import { sharedCluster } from '../../../harness/testing/cluster.ts'
 import system from './index.ts'
 
 const never = new AbortController().signal
+/** Long enough for a busy machine to reach the wait for a standby: an earlier cancellation aborts the statement. */
+const CANCEL_MS = 1000
 
 describe('a primary of PostgreSQL that is cut off from its standbys', () => {
   const shared = sharedCluster({
@@ -17,7 +19,7 @@ describe('a primary of PostgreSQL that is cut off from its standbys', () => {
     system,
     nodes: 3,
     // The primary is cut off for longer on a busy machine than a short lease lasts.
-    options: { replication: 'synchronous', 'cancel-after-ms': 200, 'lease-s': 30 },
+    options: { replication: 'synchronous', 'cancel-after-ms': CANCEL_MS, 'lease-s': 30 },
   })
   const open = async (name: string, options: OptionValues = {}): Promise<Client<SetCall>> => {
     const { cluster } = shared
@@ -38,7 +40,9 @@ describe('a primary of PostgreSQL that is cut off from its standbys', () => {
     await expect.poll(ask, { timeout: 30_000 }).toBeDefined()
     const heeding = await open(primary!)
     const ignoring = await open(primary!, { warnings: 'ignored' })
-    expect(await heeding.invoke({ f: 'add', value: 1 }, never)).toBe(1)
+    // On a busy machine, even a standby that is connected may take longer than the others wait.
+    const patient = await open(primary!, { 'cancel-after-ms': 0 })
+    expect(await patient.invoke({ f: 'add', value: 1 }, never)).toBe(1)
 
     const rest = cluster.nodes.map(({ name }) => name).filter((name) => name !== primary)
     const cut = Object.fromEntries(rest.map((name) => [name, [primary!]]))
