@@ -11,6 +11,7 @@ import postgres from '../systems/sql/postgres/index.ts'
 import loseUnsynced from './lose-unsynced.ts'
 
 const ADDS = 200
+const never = new AbortController().signal
 const signal = () => AbortSignal.timeout(10_000)
 
 const open = (system: System, cluster: RunningCluster, options: OptionValues) =>
@@ -26,7 +27,7 @@ const survive = async (
   const nodes = system.sizes.default
   const counts = { acknowledged: 0, kept: 0 }
   await withCluster({ systemName, system, options, nodes, needs }, async (cluster) => {
-    await cluster.awaitReady(60_000, signal())
+    await cluster.awaitReady(60_000, never)
     const added: unknown[] = []
     const writer = await open(system, cluster, options)
     for (let value = 0; value < ADDS; value++)
@@ -37,7 +38,7 @@ const survive = async (
     expect(evidence, evidence.summary).toMatchObject({ held: true })
     await loseUnsynced.heal(cluster)
     await writer.close()
-    await cluster.awaitReady(60_000, AbortSignal.timeout(40_000))
+    await cluster.awaitReady(60_000, never)
 
     const reader = await open(system, cluster, options)
     const found = (await reader.invoke({ f: 'read', value: null }, signal())) as unknown[]

@@ -28,6 +28,10 @@ describe('a NATS cluster', () => {
     expect(clusterUnready(['n1', 'n2', 'n3'].map((name) => said(name, 'n3')))).toBeUndefined()
   })
 
+  it('is ready whatever size it reports, once it has the stream', () => {
+    expect(clusterUnready(['n1', 'n2'].map((name) => said(name, 'n1', {})))).toBeUndefined()
+  })
+
   it.each([
     [[said('n1', 'n3'), said('n2', undefined), said('n3', 'n3')], 'n2 knows no leader'],
     [[said('n1', 'n3'), said('n2', 'n3'), said('n3', 'n2')], 'n3 and n1 name different leaders'],

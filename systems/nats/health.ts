@@ -67,12 +67,14 @@ export interface Said {
 /** Why the cluster is not ready; undefined if it is. */
 export const clusterUnready = (states: readonly Said[]): string | undefined => {
   const [first] = states
+  // Only the placement of a new stream needs the size. After a restart of all servers, 2.9 may report a wrong one for good.
+  const isNew = states.every(({ state }) => streamOf(state) === undefined)
   for (const { name, state } of states) {
     const { leader, cluster_size: size } = state.meta_cluster ?? {}
     if (leader === undefined) return `${name} knows no leader of the cluster`
     if (leader !== first!.state.meta_cluster?.leader)
       return `${name} and ${first!.name} name different leaders of the cluster`
-    if (size !== states.length) return `${name} knows ${size} of ${states.length} servers`
+    if (isNew && size !== states.length) return `${name} knows ${size} of ${states.length} servers`
   }
   return undefined
 }
