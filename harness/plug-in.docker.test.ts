@@ -22,6 +22,8 @@ const parts = [
     'bin',
     'scripts',
   ],
+  // With the build and its record, the compiler only has to do the new files.
+  'dist',
   ...['package.json', 'downloads.lock.json', 'tsconfig.json', 'tsconfig.build.json'],
 ]
 

@@ -148,7 +148,8 @@ test('a run that does not end in time is a failure, and the next one runs', asyn
     { ...run, timeLimit: '24h' },
     { ...run, timeLimit: 1 },
   ]
-  writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs }))
+  // Each retry would wait for the same timeout again.
+  writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, retries: 0 }))
   await queue.startWorker('w', here, ...SIM, '--run-timeout', '15s')
   const { exitCode, stdout } = await schism('ci', 'ci.json', '--json', '--queue', queue.address)
   expect((JSON.parse(stdout) as CiRecord).cases).toMatchObject([
