@@ -124,13 +124,21 @@ const toys: Readonly<Record<string, string>> = {
 const schism = (...args: string[]) =>
   execa('node', ['bin/schism.mjs', ...args], { cwd: house, reject: false })
 
+/** Behind a symbolic link the packages have other paths, and the compiler begins again. Hard links need one file system. */
+const sharePackages = async (): Promise<void> => {
+  const [from, to] = [join(root, 'node_modules'), join(house, 'node_modules')]
+  if (!(await execa('cp', ['-alH', from, to], { reject: false })).failed) return
+  rmSync(to, { recursive: true, force: true })
+  symlinkSync(from, to)
+}
+
 beforeAll(async () => {
   for (const part of parts)
     cpSync(join(root, part), join(house, part), {
       recursive: true,
       filter: (path) => !path.includes(join('results', 'runs')),
     })
-  symlinkSync(join(root, 'node_modules'), join(house, 'node_modules'))
+  await sharePackages()
   for (const [path, text] of Object.entries(toys))
     writeFileSync(join(house, path), `/** A toy. */\n${text}`)
   await execa('npm', ['run', 'build'], { cwd: house })
