@@ -2,17 +2,19 @@
 import { FormatError } from '../results/formats/format-error.ts'
 import type { Reason, ReasonCode } from '../results/outcome.ts'
 import { DiskError, StoreError } from '../results/store.ts'
-import { EnvironmentError, Interrupted, messageOf, UsageError } from './errors.ts'
+import { EnvironmentError, Interrupted, messageOf, NotReady, UsageError } from './errors.ts'
 import { cleanText } from './foreign-text.ts'
 
 /**
  * The reason that a thrown value stands for.
  * @param otherwise the code of an error that schism did not foresee
  */
-export const classifyError = (error: unknown, otherwise: ReasonCode = 'bug'): Reason => ({
-  code: findReasonCode(error) ?? otherwise,
-  message: cleanText(messageOf(error)),
-})
+export const classifyError = (error: unknown, otherwise: ReasonCode = 'bug'): Reason => {
+  const code = findReasonCode(error) ?? otherwise
+  return error instanceof NotReady && error.log.length > 0
+    ? { code, message: cleanText(messageOf(error.summary)), log: error.log.map(cleanText) }
+    : { code, message: cleanText(messageOf(error)) }
+}
 
 /** Errors of the file system that only a path from the user can cause. */
 const BAD_PATHS = ['ENOTDIR', 'EISDIR', 'ENAMETOOLONG', 'ELOOP']

@@ -71,12 +71,16 @@ export class BrokenClient extends EnvironmentError {}
 
 /** The system does not serve. At the start of a run that is an infrastructure failure; at its end, an observation. */
 export class NotReady extends EnvironmentError {
-  /** @param reason the system's own words, without the lines of logs that the message may quote */
+  /**
+   * @param reason the system's own words
+   * @param log the last lines of the nodes at fault, each after its node's name; the message ends with them
+   */
   constructor(
-    message: string,
-    readonly reason = message,
+    readonly summary: string,
+    readonly reason = summary,
+    readonly log: readonly string[] = [],
   ) {
-    super(message, 'not-ready')
+    super([summary, ...log].join('\n  '), 'not-ready')
   }
 }
 

@@ -49,12 +49,15 @@ export type * from './plugin/workload.ts'
 export { random } from './random.ts'
 export { defineNodeFault, type NodeFault, targetsOnly } from './schedule/node-fault.ts'
 export {
+  expandNames,
+  listEnds,
   maxTargetCount,
   minorityOf,
   planTargets,
   resolveTargets,
   type Targets,
   targets,
+  unknownEnds,
   unknownTargets,
 } from './schedule/targets.ts'
 export {

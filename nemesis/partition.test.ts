@@ -22,6 +22,13 @@ describe('shapes', () => {
     })
   })
 
+  test('a link between a node and its own role cuts it from the others, and not from itself', () => {
+    const plan = { shape: 'link', from: 'n1', to: 'server' } as const
+    expect(grudgeOf(plan, names(3), topology(3).members)).toEqual(
+      grudgeOf({ shape: 'isolate', targets: ['n1'] }, names(3)),
+    )
+  })
+
   test('nodes apart are cut off from each other too', () => {
     expect(grudgeOf({ shape: 'apart', targets: ['n1', 'n2'] }, names(4))).toEqual({
       n1: ['n2', 'n3', 'n4'],

@@ -3,6 +3,9 @@
  * refused. Clients stay connected to every node, except with the shape `clients`. One isolated node, above all the leader,
  * shows most bugs (Alquraan et al., OSDI 2018), so that comes first; then the shapes of Jepsen's nemesis. With `hold`,
  * packets are kept and delivered together when the fault is healed: old messages then meet a new leader.
+ *
+ * Helpers count as other nodes, so an isolated worker loses its database. Where a plan names a node, it may also name a
+ * role or a service.
  */
 import { z } from 'zod'
 import {
@@ -11,12 +14,16 @@ import {
   type ClusterWith,
   defineFault,
   type Evidence,
+  expandNames,
   type Grudge,
   type Link,
+  listEnds,
+  type Member,
   type Random,
   resolveTargets,
   type Topology,
   targets,
+  unknownEnds,
   unknownTargets,
 } from '../harness/index.ts'
 import { nodeNames } from './shared/nodes.ts'
@@ -63,10 +70,12 @@ export default defineFault<PartitionPlan, Done, 'partition'>({
     'partitions the network: isolates nodes, splits the cluster, cuts single or one-way links',
   schema,
   unknownNodes: (plan, topology) =>
-    unknownTargets('targets' in plan ? plan.targets : listNames(plan), topology),
-  refuses: (plan, { members }) => {
+    'targets' in plan
+      ? unknownTargets(plan.targets, topology)
+      : unknownEnds(listNames(plan), topology),
+  refuses: (plan, topology) => {
     if (plan.shape === 'link' && plan.from === plan.to) return 'no link leads from a node to itself'
-    return members.length === 1 && plan.shape !== 'clients'
+    return listEnds(topology).length === 1 && plan.shape !== 'clients'
       ? 'a single node only has links with clients: set "shape": "clients"'
       : undefined
   },
@@ -78,9 +87,10 @@ export default defineFault<PartitionPlan, Done, 'partition'>({
   evidence: 'a probe packet over every directed link, counted by the receiving kernel',
   plan,
   async inject(cluster, plan) {
-    const all = nodeNames(cluster)
+    const ends = listEnds(cluster)
+    const all = ends.map(({ name }) => name)
     const resolved = await resolvePlan(cluster, plan)
-    const grudge = grudgeOf(resolved, all)
+    const grudge = grudgeOf(resolved, all, ends)
     const hit = 'targets' in resolved ? namesIn(resolved) : Object.keys(grudge)
     const targets = all.filter((name) => hit.includes(name))
     if (resolved.shape !== 'isolate' || resolved.hold !== true) {
@@ -143,16 +153,16 @@ const resolvePlan = async (cluster: Cluster, plan: PartitionPlan): Promise<Parti
   return { shape: 'halves', left: order.slice(0, size), right: order.slice(size) }
 }
 
-function plan(
-  { members, hasPrimaries, hasMaelstromFaults }: Topology,
-  random: Random,
-  nth: number,
-): PartitionPlan {
+function plan(topology: Topology, random: Random, nth: number): PartitionPlan {
+  const { members, hasPrimaries, hasMaelstromFaults, dependencies = [] } = topology
   const all = random.shuffle(members.map(({ name }) => name))
   const half = Math.ceil(all.length / 2)
   const [first = '', second = ''] = all
   const one = [first]
   if (nth === 0 && hasPrimaries) return { shape: 'isolate', targets: 'primary' }
+  // Workers do not talk to each other, so most of the usual shapes would cut only idle links.
+  if (dependencies.length > 0 && (nth === 0 || random.int(1, 3) > 1))
+    return cutDependency(topology, random, nth)
   if (all.length === 1) return { shape: 'clients', targets: one }
   const shapes: PartitionPlan[] = [
     { shape: 'isolate', targets: one },
@@ -176,6 +186,31 @@ function plan(
   return random.pick(shapes.filter(({ shape }) => !hasMaelstromFaults || shape !== 'clients'))
 }
 
+/**
+ * Cuts a service, or one of its nodes, from a service that it calls. The first cut isolates a node, which cuts a link
+ * with traffic even if some dependencies only order the start.
+ */
+const cutDependency = (topology: Topology, random: Random, nth: number): PartitionPlan => {
+  const { members, dependencies = [] } = topology
+  const { from, to } = random.pick(dependencies)
+  const [callers = [], called = []] = [from, to].map((group) =>
+    expandNames([group], members).filter((name) => members.some((one) => one.name === name)),
+  )
+  const isolate: PartitionPlan = {
+    shape: 'isolate',
+    targets: [random.pick(callers.length > 0 ? callers : called)],
+  }
+  if (nth === 0) return isolate
+  const caller = random.pick(expandNames([from], listEnds(topology)))
+  return random.pick<PartitionPlan>([
+    isolate,
+    { shape: 'link', from: caller, to, way: 'both' },
+    { shape: 'link', from, to, way: 'both' },
+    // Requests arrive and their answers do not.
+    { shape: 'link', from: to, to: caller, way: 'one' },
+  ])
+}
+
 const listNames = (plan: Exclude<PartitionPlan, { targets: unknown }>): readonly string[] => {
   if (plan.shape === 'majorities-ring') return plan.order
   if (plan.shape === 'halves') return [...plan.left, ...plan.right]
@@ -184,8 +219,16 @@ const listNames = (plan: Exclude<PartitionPlan, { targets: unknown }>): readonly
   return [...plan.left, plan.middle, ...plan.right]
 }
 
-/** Which node drops packets of which others, for a plan that names nodes. */
-export const grudgeOf = (plan: PartitionPlan, all: readonly string[]): Grudge => {
+/**
+ * Which node drops packets of which others, for a plan whose targets are resolved.
+ * @param members those whose roles and services the plan may name
+ */
+export const grudgeOf = (
+  plan: PartitionPlan,
+  all: readonly string[],
+  members: readonly Member[] = [],
+): Grudge => {
+  const expand = (names: readonly string[]) => expandNames(names, members)
   const alone = namesIn(plan)
   switch (plan.shape) {
     case 'isolate':
@@ -204,19 +247,16 @@ export const grudgeOf = (plan: PartitionPlan, all: readonly string[]): Grudge =>
     case 'clients':
       return { ...drops(alone, [CLIENTS]), [CLIENTS]: alone }
     case 'link':
-      return {
-        ...drops([plan.to], [plan.from]),
-        ...(plan.way === 'one' ? {} : drops([plan.from], [plan.to])),
-      }
+      return separate(expand([plan.to]), expand([plan.from]), plan.way)
     // `resolvePlan` turns these into halves.
     case 'random-halves':
     case 'minority-third':
       return {}
     case 'halves':
     case 'bridge':
-      return { ...drops(plan.left, plan.right), ...drops(plan.right, plan.left) }
+      return separate(expand(plan.left), expand(plan.right))
     case 'majorities-ring':
-      return ring(plan.order)
+      return ring(expand(plan.order))
   }
 }
 
@@ -226,6 +266,21 @@ const namesIn = (plan: PartitionPlan): readonly string[] =>
 
 const drops = (receivers: readonly string[], senders: readonly string[]): Grudge =>
   senders.length === 0 ? {} : Object.fromEntries(receivers.map((name) => [name, senders]))
+
+/** The sides may overlap, as `worker-1` and `worker` do: no node is cut from itself. */
+const separate = (
+  receivers: readonly string[],
+  senders: readonly string[],
+  way: 'one' | 'both' = 'both',
+): Grudge => {
+  const grudge: Record<string, readonly string[]> = {}
+  const add = (to: string, from: readonly string[]): void => {
+    grudge[to] = [...new Set([...(grudge[to] ?? []), ...from])].filter((name) => name !== to)
+  }
+  for (const name of receivers) add(name, senders)
+  if (way === 'both') for (const name of senders) add(name, receivers)
+  return grudge
+}
 
 /** Each node sees as many neighbours on both sides as a majority needs. */
 const ring = (order: readonly string[]): Grudge => {

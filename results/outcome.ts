@@ -64,6 +64,8 @@ export interface Reason {
   readonly message: string
   /** The checker that has no verdict. */
   readonly checker?: string
+  /** The last lines of the nodes at fault, each after its node's name. */
+  readonly log?: readonly string[]
 }
 
 export interface Conclusion {

@@ -53,7 +53,15 @@ export const runRecord = z.object({
   command: z.string(),
   ...runSpec.shape,
   systemVersion: z.string(),
-  members: z.array(z.object({ name: z.string(), role: z.string(), serves: z.boolean() })),
+  /** The nodes, and the helpers that clients connect to. */
+  members: z.array(
+    z.object({
+      name: z.string(),
+      role: z.string(),
+      serves: z.boolean(),
+      service: z.string().exactOptional(),
+    }),
+  ),
   /** The promise that is judged: the vendor's claim for the data type, or `promise`. */
   claim: z.object({ model: z.string(), withoutLoss: z.string().exactOptional(), says: z.string() }),
   /** How soon after the last fault the system must serve again; absent: the system promises nothing. */

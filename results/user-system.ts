@@ -11,7 +11,8 @@ const client = {
 export const composeSystem = z.strictObject({
   compose: texts.describe('compose files; later ones win'),
   envFiles: texts.exactOptional().describe('files of variables, instead of .env'),
-  services: texts.describe('globs of the tested services'),
+  services: texts.describe('globs of the services that take faults'),
+  clientServices: texts.exactOptional().describe('globs of the services that clients connect to'),
   ...client,
   helpers: texts.exactOptional().describe('globs of further services to start'),
   port: z.int().min(1).max(65_535).exactOptional().describe('port for clients'),
@@ -55,6 +56,7 @@ export const systemOptionNames = {
   compose: 'compose',
   envFiles: 'env-file',
   services: 'service',
+  clientServices: 'client-service',
   client: 'client',
   helpers: 'helper',
   port: 'port',

@@ -50,6 +50,8 @@ export const unknownCodes = [
   'no-final-reads',
   /** A planned fault was not injected, or changed nothing. */
   'fault-without-effect',
+  /** A fault was in place, but the system could not notice it: no cut link carried traffic. */
+  'fault-unnoticed',
   /** The checker needs unique values, and one was written more than once. */
   'duplicate-writes',
   /** The history lacks the end of the run: the run was killed or interrupted, it failed, or the file was cut off. */

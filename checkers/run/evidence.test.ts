@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, type UnknownCode, unlimited } from '../core/checker.ts'
-import { type Events, episode, historyOf, phase, read } from '../testing/run-histories.ts'
+import { type Events, episode, historyOf, observed, phase, read } from '../testing/run-histories.ts'
 import { completion } from './completion.ts'
 import { faultsTookEffect } from './faults.ts'
 import { forScript } from './script.ts'
@@ -52,6 +52,19 @@ describe('planned faults', () => {
     const judge = (isLenient: boolean) =>
       faultsTookEffect({ planned, isLenient })(historyOf(...parts), unlimited).valid
     expect([judge(false), judge(true)]).toEqual([strict, lenient])
+  })
+
+  test('a fault has no effect if the system could notice none of its episodes', () => {
+    const unnoticed = (number: number) =>
+      observed(5, { kind: 'warning', message: 'no traffic', unnoticedEpisode: number })
+    const check = faultsTookEffect({ planned: 2, isLenient: false, mustBeNoticed: true })
+    const judge = (...warnings: Events[]) =>
+      check(historyOf(good, episode(3, 4, { episode: 1 }), ...warnings), unlimited)
+    expect(judge(unnoticed(0)).valid).toBe(true)
+    expect(judge(unnoticed(0), unnoticed(1))).toMatchObject({
+      valid: 'unknown',
+      code: 'fault-unnoticed',
+    })
   })
 })
 

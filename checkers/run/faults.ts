@@ -6,6 +6,7 @@ import {
   nameEpisode,
   readEpisodes,
   readSkippedEpisodes,
+  readUnnoticedEpisodes,
 } from '../shared/fault-events.ts'
 import { pluralize } from '../shared/format.ts'
 
@@ -14,21 +15,39 @@ export interface PlannedFaults {
   readonly planned: number
   /** Whether one episode is enough, because overlapping faults may prevent each other. */
   readonly isLenient: boolean
+  /** Whether a fault is without effect if the system could notice none of its episodes. */
+  readonly mustBeNoticed?: boolean
 }
 
 export const faultsTookEffect =
-  ({ planned, isLenient }: PlannedFaults): Checker =>
+  ({ planned, isLenient, mustBeNoticed }: PlannedFaults): Checker =>
   (history) => {
     const episodes = readEpisodes(history)
-    const effective = episodes.filter(tookEffect).length
+    const held = episodes.filter(tookEffect)
+    const unnoticed = mustBeNoticed ? findUnnoticed(held, history) : []
+    const effective = held.length - unnoticed.length
     const stats = { planned, effective }
     if (effective >= planned) return { valid: true, stats }
     const count = `${effective} of ${pluralize(planned, 'planned fault')} took effect`
-    const reason = `${count}: ${explainMissing(episodes, history)}`
-    return isLenient && effective > 0
-      ? { valid: true, stats }
-      : { valid: 'unknown', code: 'fault-without-effect', reason, stats }
+    if (isLenient && effective > 0) return { valid: true, stats }
+    const code = unnoticed.length > 0 ? 'fault-unnoticed' : 'fault-without-effect'
+    const reason = `${count}: ${unnoticed[0] ?? explainMissing(episodes, history)}`
+    return { valid: 'unknown', code, reason, stats }
   }
+
+/**
+ * The warnings about faults of which the system could notice no episode. Single episodes do not count, because some
+ * links are idle by design, such as those between two replicas of one primary.
+ */
+const findUnnoticed = (episodes: readonly Episode[], history: History): readonly string[] => {
+  const warnings = readUnnoticedEpisodes(history)
+  const noticed = new Set(
+    episodes.filter(({ episode }) => !warnings.has(episode)).map(({ fault }) => fault),
+  )
+  return episodes.flatMap(({ fault, episode }) =>
+    noticed.has(fault) ? [] : [String(warnings.get(episode))],
+  )
+}
 
 const tookEffect = ({ installedAt, evidence }: Episode): boolean =>
   installedAt !== undefined && evidence?.held === true && evidence.changesNothing !== true

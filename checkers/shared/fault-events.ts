@@ -167,7 +167,12 @@ export type Observation =
   | { readonly kind: 'logged-error'; readonly node: string; readonly logLine: string }
   /** While the system failed to recover, schism's timers were late for this share of the time, at this load. */
   | { readonly kind: 'host'; readonly lateShare: number; readonly loadPerCore: number }
-  | { readonly kind: 'warning'; readonly message: string }
+  | {
+      readonly kind: 'warning'
+      readonly message: string
+      /** The system could not notice this episode: its cut links carried no traffic, for example. */
+      readonly unnoticedEpisode?: number
+    }
 
 /** An observation of one kind with its time, ns. */
 export type ObservationOf<Kind extends Observation['kind']> = Extract<
@@ -269,6 +274,14 @@ export const findObservations = <Kind extends Observation['kind']>(
   kind: Kind,
 ): readonly ObservationOf<Kind>[] =>
   readObservations(history).filter((one): one is ObservationOf<Kind> => one.kind === kind)
+
+/** The episodes that the system could not notice, by number, each with the warning that says why. O(events). */
+export const readUnnoticedEpisodes = (history: History): ReadonlyMap<number, string> =>
+  new Map(
+    findObservations(history, 'warning').flatMap(({ unnoticedEpisode, message }) =>
+      unnoticedEpisode === undefined ? [] : [[unnoticedEpisode, message] as const],
+    ),
+  )
 
 /** `kill #1` for the first episode of a run, as all reports name it. */
 export const nameEpisode = ({

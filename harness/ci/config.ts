@@ -77,6 +77,7 @@ const systemKinds = [
   composeSystem.extend({
     compose: oneOrMore(z.string()),
     services: oneOrMore(z.string()),
+    clientServices: oneOrMore(z.string()).exactOptional(),
     ...promise,
   }),
   programSystem.extend(promise),

@@ -26,7 +26,12 @@ export const systemOptions = {
   },
   service: {
     ...text,
-    summary: "with --compose: services to test, as names or globs ('node*')",
+    summary: "with --compose: services that take faults, as names or globs ('node*')",
+    repeats: 'words',
+  },
+  'client-service': {
+    ...text,
+    summary: 'with --compose: services that clients connect to; default: those of --service',
     repeats: 'words',
   },
   client: {
@@ -100,6 +105,7 @@ const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>
   compose: [
     'env-file',
     'service',
+    'client-service',
     'client',
     'helper',
     'port',
@@ -190,6 +196,7 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     ...common,
     ...withoutEmpty({
       envFiles: args['env-file'],
+      clientServices: splitLists(args['client-service']),
       helpers: splitLists(args.helper),
       allowCapabilities: splitLists(args['allow-capability']),
       allowMounts: args['allow-mount'],

@@ -8,6 +8,7 @@ import { type Clock, realClock, wallTime } from '../clock.ts'
 import { EnvironmentError } from '../errors.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { Cluster } from '../plugin/cluster.ts'
+import type { ClusterNode } from '../plugin/members.ts'
 import type { OptionValues } from '../plugin/options.ts'
 import type { System } from '../plugin/system.ts'
 
@@ -131,6 +132,10 @@ export interface ClusterKind {
   clean(options: { readonly all: boolean; readonly kept?: boolean }): Promise<CleanReport>
   support(): Promise<readonly Support[]>
 }
+
+/** The nodes and helpers that clients connect to. */
+export const listServing = ({ nodes, helpers = [] }: Cluster): readonly ClusterNode[] =>
+  [...nodes, ...helpers].filter(({ serves }) => serves)
 
 /** @throws EnvironmentError when there is no such node */
 export const findNode = <N extends { readonly name: string }>(

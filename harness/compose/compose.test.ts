@@ -143,13 +143,14 @@ describe('a compose file', () => {
 
   test('starts what is matched, and what that needs', () => {
     const found = selectServices(file, { services: ['node*'], helpers: [] })
-    expect(found).toEqual({ tested: ['node1', 'node2'], helpers: ['seed'] })
+    expect(found).toEqual({
+      tested: ['node1', 'node2'],
+      helpers: ['seed'],
+      serving: ['node1', 'node2'],
+    })
     expect(file.remarks.at(-1)).toMatch(/not started, .*: web$/)
-    expect(membersOf(file, 'node2', 'server').map(({ name }) => name)).toEqual([
-      'node2-1',
-      'node2-2',
-    ])
-    expect(membersOf(file, 'node1', 'server').map(({ name }) => name)).toEqual(['node1'])
+    expect(membersOf(file, 'node2', found).map(({ name }) => name)).toEqual(['node2-1', 'node2-2'])
+    expect(membersOf(file, 'node1', found).map(({ name }) => name)).toEqual(['node1'])
   })
 
   test('binds are seen as they are, or copied where they may be written', () => {

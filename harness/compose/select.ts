@@ -1,29 +1,38 @@
 /**
- * Chooses the services of a compose file that are tested, and the helpers that they depend on. A service's containers
- * are called like it, or `service-1`, `service-2`, … if there are several.
+ * Chooses the services of a compose file that take faults (the tested ones), those that take clients, and the helpers that
+ * they depend on. A service's containers are called like it, or `service-1`, `service-2`, … if there are several.
  */
 import picomatch from 'picomatch'
 import { suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import type { Member } from '../plugin/members.ts'
+import type { Dependency, Member } from '../plugin/members.ts'
 import type { ComposeFile } from './read.ts'
 
 export interface Selection {
   readonly tested: readonly string[]
+  /** All other services that are started. */
   readonly helpers: readonly string[]
+  /** The services that clients connect to, tested or not. */
+  readonly serving: readonly string[]
+}
+
+/** Globs. */
+interface WantedServices {
+  readonly services: readonly string[]
+  /** Absent: the same as `services`. */
+  readonly clientServices?: readonly string[]
+  readonly helpers?: readonly string[]
 }
 
 /** @throws UsageError for a glob that matches nothing */
 export const selectServices = (
   file: ComposeFile,
-  {
-    services,
-    helpers,
-  }: { readonly services: readonly string[]; readonly helpers: readonly string[] },
+  { services, clientServices = [], helpers = [] }: WantedServices,
 ): Selection => {
   const tested = matchServices(file, services)
   const beside = matchServices(file, helpers)
-  const needed = new Set([...tested, ...beside])
+  const serving = clientServices.length > 0 ? matchServices(file, clientServices) : tested
+  const needed = new Set([...tested, ...serving, ...beside])
   for (const name of needed) for (const other of neededBy(file, name)) needed.add(other)
   for (const name of needed) refuseCycle(file, [name], new Set())
   const rest = file.names.filter((name) => !needed.has(name))
@@ -31,19 +40,39 @@ export const selectServices = (
     file.remark(
       `not started, because no tested service depends on them (start them with --helper): ${rest.join(', ')}`,
     )
-  return { tested, helpers: [...needed].filter((name) => !tested.includes(name)) }
+  return { tested, serving, helpers: [...needed].filter((name) => !tested.includes(name)) }
 }
 
-/** The containers of a service. */
+/**
+ * The containers of a service. Nodes of one role count as replicas of each other, which can restore a wiped disk. That is
+ * assumed of all services that take both faults and clients, as in `node1`, `node2`, `node3`, and of no others.
+ */
 export const membersOf = (
   file: ComposeFile,
   service: string,
-  role: 'server' | 'helper',
+  { tested, serving }: Selection,
   size = replicasOf(file, service),
 ): readonly Member[] => {
   const names =
     size === 1 ? [service] : Array.from({ length: size }, (_, n) => `${service}-${n + 1}`)
-  return names.map((name) => ({ name, role, serves: role === 'server' }))
+  const serves = serving.includes(service)
+  const ownRole = serves ? 'server' : service
+  const role = tested.includes(service) ? ownRole : 'helper'
+  return names.map((name) => ({ name, role, serves, service }))
+}
+
+/** Which services call which others, as far as `depends_on` and `links` tell, if one of the two is tested. */
+export const listDependencies = (
+  file: ComposeFile,
+  { tested, helpers }: Selection,
+): readonly Dependency[] => {
+  const started = [...tested, ...helpers]
+  const isOneShot = (name: string): boolean =>
+    started.some((other) => file.service(other).depends_on?.[name]?.until === 'completed')
+  return started
+    .flatMap((from) => [...new Set(neededBy(file, from))].map((to) => ({ from, to })))
+    .filter(({ from, to }) => tested.includes(from) || tested.includes(to))
+    .filter(({ from, to }) => !isOneShot(from) && !isOneShot(to))
 }
 
 export const replicasOf = (file: ComposeFile, service: string): number => {

@@ -5,6 +5,7 @@ import {
   type Json,
   readEpisodes,
   readObservations,
+  readUnnoticedEpisodes,
 } from '../../checkers/shared/fault-events.ts'
 import { readRunEvents } from '../../results/report/run-events.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
@@ -35,10 +36,13 @@ export const measureActivity = (
   situations: readonly string[],
 ): Activity => {
   const installed = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
+  // A hunt in containers must not count a partition of idle links as tested.
+  const unnoticed = run.cluster === 'docker' ? readUnnoticedEpisodes(history) : new Map()
+  const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))
   const { leaders, leaderChanges } = readRunEvents(history)
   return {
     operations: [...history.operations()].length,
-    faults: Object.fromEntries(tally(installed.map(({ fault }) => fault))),
+    faults: Object.fromEntries(tally(noticed.map(({ fault }) => fault))),
     together: Object.fromEntries(tally(listOverlaps(installed))),
     ...(leaders.length > 0 && { leaderChanges: leaderChanges.length }),
     situations,

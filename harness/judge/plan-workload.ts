@@ -101,14 +101,18 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
  * follow from them, and reports and hunts lead with the first one.
  */
 export const withRunCheckers = (
-  { schedule, lenientFaults }: RunRecord,
+  { schedule, lenientFaults, cluster }: RunRecord,
   own: Checkers,
 ): Checkers => {
   const first = { 'run-processes': withinTolerance(processes), 'run-answers': answers }
   const last = {
     'run-recovery': recovery,
     'run-completion': completion,
-    'run-faults': faultsTookEffect({ planned: schedule.episodes.length, isLenient: lenientFaults }),
+    'run-faults': faultsTookEffect({
+      planned: schedule.episodes.length,
+      isLenient: lenientFaults,
+      mustBeNoticed: cluster === 'docker' || cluster === 'vm',
+    }),
   }
   return { ...first, ...own, ...last }
 }

@@ -19,6 +19,8 @@ import type { Random } from './random.ts'
  */
 export interface Cluster {
   readonly nodes: readonly ClusterNode[]
+  /** As in `System`. Of the capabilities, only `network` and `traffic` know them. */
+  readonly helpers?: readonly ClusterNode[]
   readonly network?: Network
   readonly traffic?: Traffic
   readonly processes?: Processes

@@ -69,7 +69,10 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   inject(cluster: Cluster, plan: P): Promise<Injection<D>>
   /** Whether the fault took effect, read from the system or its kernel. */
   observe(cluster: Cluster, injection: Injection<D>): Promise<Evidence>
-  /** A warning about an episode, asked just before it ends: that the cut links carried no traffic, for example. */
+  /**
+   * Why the system could not notice an episode, asked just before it ends: the cut links carried no traffic, for example.
+   * It is a warning. If all episodes of the fault get one in containers, the fault counts as without effect.
+   */
   remark?(cluster: Cluster, injection: Injection<D>): Promise<string | undefined>
   /** Undoes everything that `inject` can do. Idempotent, and independent of any state that `inject` kept. */
   heal(cluster: Cluster): Promise<void>

@@ -7,6 +7,14 @@ export interface Member {
   readonly role: string
   /** Whether workload clients connect to it. */
   readonly serves: boolean
+  /** Its service in a compose file. Faults can target a service as they target a role. */
+  readonly service?: string
+}
+
+/** The members of the role or service `from` call those of `to`, as workers call their database. */
+export interface Dependency {
+  readonly from: string
+  readonly to: string
 }
 
 /** A member with its address inside the cluster. */

@@ -10,7 +10,7 @@ import type { Clients } from './client.ts'
 import type { Cluster } from './cluster.ts'
 import type { Image, NetworkPlan, NodeSpec } from './container.ts'
 import type { DataType } from './data-types.ts'
-import type { ClusterNode, Member, Peer } from './members.ts'
+import type { ClusterNode, Dependency, Member, Peer } from './members.ts'
 import type { Options, OptionValues } from './options.ts'
 import type { StartProgram } from './program.ts'
 
@@ -63,8 +63,13 @@ export interface System<O extends Options = Options> {
   members(nodes: number): readonly Member[]
   /** How a member or helper starts. `peers` are all members, followed by the helpers. */
   spec(node: Peer, peers: readonly Peer[], options: OptionValues<O>): NodeSpec
-  /** Helper containers that the members need. Faults and clients leave them alone. */
+  /**
+   * Helper containers that the members need. Faults leave their processes, clocks and disks alone, but can cut or slow
+   * their links. Clients connect to those that serve.
+   */
   readonly helpers?: readonly Member[]
+  /** Which members call which others, if they do not all talk to each other. Generated partitions prefer these links. */
+  readonly dependencies?: readonly Dependency[]
   /** The image of a member or helper, if they differ. */
   imageOf?(member: Member): Image | undefined
   /** Network requirements; absent: any IPv4 addresses. The systems that come with schism also get IPv6 by default. */

@@ -1,8 +1,12 @@
 /** The cluster as a fault planner sees it before the run. */
-import type { Member } from './members.ts'
+import type { Dependency, Member } from './members.ts'
 
 export interface Topology {
   readonly members: readonly Member[]
+  /** As in `System`. A plan may name them as the ends of links, but not as targets. */
+  readonly helpers?: readonly Member[]
+  /** As in `System`. */
+  readonly dependencies?: readonly Dependency[]
   /** Whether the system reports its leader: enables the target `primary`. */
   readonly hasPrimaries: boolean
   /** Whether nodes can be added and removed at run time: enables `shrink`, `grow`, `replace`. */

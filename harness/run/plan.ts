@@ -79,6 +79,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     catalog,
   )
   const members = system.members(nodes)
+  const servingHelpers = system.helpers?.filter(({ serves }) => serves) ?? []
   const topology = topologyOf(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)
   // A user's workload may put other values into a data type.
@@ -110,7 +111,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     faults,
     schedule,
     nodes,
-    members: members.map((member) => ({ ...member })),
+    members: [...members, ...servingHelpers].map((member) => ({ ...member })),
     claim,
     ...(cluster === 'sim' ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } } : {}),
     environment: host,

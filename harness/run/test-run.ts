@@ -13,7 +13,12 @@ import { type Entry, find } from '../catalog.ts'
 import { classifyError } from '../classify-error.ts'
 import type { Clock } from '../clock.ts'
 import { milliseconds, withDeadline } from '../clock.ts'
-import type { KeptNode, NodeWatch, RunningCluster } from '../cluster/cluster.ts'
+import {
+  type KeptNode,
+  listServing,
+  type NodeWatch,
+  type RunningCluster,
+} from '../cluster/cluster.ts'
 import { EventStorm } from '../cluster/sim/scheduler.ts'
 import { BrokenClient, EnvironmentError, FaultWithoutEffect, messageOf } from '../errors.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
@@ -234,6 +239,7 @@ export class TestRun {
       triggers: this.triggers,
       random: random(run.seed).fork('nemesis'),
       lenientFaults: run.lenientFaults,
+      isInexact: run.cluster === 'docker',
     })
     this.injector = injector
     const results = await Promise.allSettled([
@@ -296,7 +302,7 @@ export class TestRun {
   /** If some nodes had no client, each node gets one now. */
   private reachEachNode(cluster: RunningCluster): Interpreter<Call> {
     const { placement, concurrency } = this.run
-    const serving = cluster.nodes.filter(({ serves }) => serves).length
+    const serving = listServing(cluster).length
     return placement === 'spread' && concurrency >= serving
       ? this.interpreters[0]!
       : this.startClients(cluster, serving, 'spread')
@@ -320,7 +326,7 @@ export class TestRun {
     placement = this.run.placement,
   ): Interpreter<Call> {
     const { run, workload, clock, recorder, plan } = this
-    const serving = cluster.nodes.filter(({ serves }) => serves)
+    const serving = listServing(cluster)
     const nodeOf = (thread: number) => serving[placeClient(thread, placement, serving.length)]!
     // The workload and the client use the same data type, which this code does not know.
     const open = this.system.clients[workload.client] as OpenClient

@@ -9,7 +9,7 @@ import { UsageError } from '../errors.ts'
 import { findPatternProblem } from '../patterns.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { Topology } from '../plugin/topology.ts'
-import { describeUnknownTarget } from './targets.ts'
+import { belongsTo, describeUnknownTarget } from './targets.ts'
 import { earliestStarts, findAwaitedEpisode, follows, isBefore, round } from './times.ts'
 
 export interface ScheduleContext {
@@ -83,7 +83,7 @@ const checkTrigger = (
     const { members } = topology
     const unknown = [
       ...(node === undefined || members.some(({ name }) => name === node) ? [] : [node]),
-      ...(role === undefined || members.some((member) => member.role === role) ? [] : [role]),
+      ...(role === undefined || members.some((member) => belongsTo(member, role)) ? [] : [role]),
     ][0]
     if (unknown !== undefined) refuse(`: ${describeUnknownTarget(unknown, topology)}`)
   }

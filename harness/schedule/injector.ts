@@ -18,6 +18,8 @@ export interface InjectorOptions extends PerformerOptions {
   readonly triggers: Triggers
   /** Whether a fault without effect is only a warning instead of ending the run. */
   readonly lenientFaults: boolean
+  /** Whether the run never repeats exactly, so that a further question to the cluster does no harm. */
+  readonly isInexact?: boolean
 }
 
 /** A promise that can be resolved from outside. */
@@ -163,9 +165,10 @@ export class Injector {
         break
       }
       await this.waitForEnd(active, signal)
-      // Hunts and findings depend on exact times, and nobody reads their warnings.
-      const { lenientFaults, schedule } = this.options
-      if (!lenientFaults && schedule.calls === undefined) await performer.recordRemark(active)
+      // Findings, and hunts on virtual time, depend on exact times.
+      const { lenientFaults, isInexact, schedule } = this.options
+      if ((isInexact || !lenientFaults) && schedule.calls === undefined)
+        await performer.recordRemark(active)
     }
     try {
       // A failed injection may have partial effects, so it is healed too.

@@ -140,6 +140,7 @@ export class Performer {
     recorder.recordObservation({
       kind: 'warning',
       message: `${this.formatName(number)}: ${remark}`,
+      unnoticedEpisode: number,
     })
   }
 

@@ -27,7 +27,7 @@ type TargetWord = keyof typeof targetWords
 
 const picks = ['one', 'minority', 'majority', 'all'] as const
 
-/** A word, a role (all its nodes, or as many as `pick` says), or a list of names. */
+/** A word, a role or service (all its nodes, or as many as `pick` says), or a list of nodes, roles and services. */
 export const targets = z.union(
   [
     z.string().min(1),
@@ -39,6 +39,33 @@ export const targets = z.union(
   },
 )
 export type Targets = z.infer<typeof targets>
+
+/** Whether a member has this role, or is a container of this service. */
+export const belongsTo = ({ role, service }: Member, group: string): boolean =>
+  role === group || service === group
+
+/** Replaces each role and service by the names of its members. Other names stay. */
+export const expandNames = (
+  names: readonly string[],
+  members: readonly Member[],
+): readonly string[] => {
+  const expanded = names.flatMap((name) => {
+    const group = members.filter((member) => belongsTo(member, name))
+    const isNode = members.some((member) => member.name === name)
+    return isNode || group.length === 0 ? [name] : group.map((member) => member.name)
+  })
+  return [...new Set(expanded)]
+}
+
+/** Everything that can be at the end of a link, except clients: nodes, then helpers. */
+export const listEnds = (of: Pick<Cluster, 'nodes' | 'helpers'> | Topology): readonly Member[] => [
+  ...('nodes' in of ? of.nodes : of.members),
+  ...(of.helpers ?? []),
+]
+
+/** The names among the ends of links that are no node, helper, role or service. */
+export const unknownEnds = (names: readonly string[], topology: Topology): readonly string[] =>
+  unknownTargets(names, { ...topology, members: listEnds(topology) })
 
 /** How long an injection waits for a leader, ms: an election may be under way, or a majority may be starting. */
 const ELECTION_MS = 60_000
@@ -55,8 +82,9 @@ export const resolveTargets = async (
   if (typeof wanted === 'object' && 'role' in wanted)
     return drawTargets(cluster, await resolveRole(cluster, wanted.role), wanted.pick ?? 'all')
   if (typeof wanted === 'object') {
-    const unknown = wanted.find((name) => !nodes.some((node) => node.name === name))
-    if (unknown === undefined) return wanted
+    const names = expandNames(wanted, nodes)
+    const unknown = names.find((name) => !nodes.some((node) => node.name === name))
+    if (unknown === undefined) return names
     throw new EnvironmentError(`unknown node ${unknown}; nodes: ${namesOf(nodes)}`)
   }
   switch (wanted as TargetWord) {
@@ -115,7 +143,7 @@ const findFollowers = (nodes: readonly Member[], leading: readonly string[]): re
 }
 
 const findByRole = (nodes: readonly Member[], role: string): readonly Member[] => {
-  const members = nodes.filter((node) => node.role === role)
+  const members = nodes.filter((node) => belongsTo(node, role))
   if (members.length > 0) return members
   throw new EnvironmentError(`no node has the role ${role}; roles: ${rolesOf(nodes)}`)
 }
@@ -129,7 +157,7 @@ const resolveRole = async (cluster: Cluster, role: string): Promise<readonly Mem
 
 const namesOf = (members: readonly Member[]): string => members.map(({ name }) => name).join(', ')
 const rolesOf = (members: readonly Member[]): string =>
-  [...new Set(members.map(({ role }) => role))].join(', ')
+  [...new Set(members.flatMap(({ role, service = role }) => [role, service]))].join(', ')
 
 /**
  * Names, roles and words in a plan that this cluster does not have, including `primary` if the system does not report
@@ -140,23 +168,31 @@ export const unknownTargets = (
   { members, hasPrimaries }: Topology,
 ): readonly string[] => {
   if (typeof wanted === 'object' && !('role' in wanted))
-    return wanted.filter((name) => !members.some((member) => member.name === name))
+    return expandNames(wanted, members).filter((name) => !members.some((one) => one.name === name))
   const word = typeof wanted === 'string' ? wanted : wanted.role
   if (members.some(({ role }) => role === word)) return []
   if (needsLeader(word)) return hasPrimaries ? [] : [word]
+  if (members.some(({ service }) => service === word)) return []
   return typeof wanted === 'string' && Object.hasOwn(targetWords, word) ? [] : [word]
 }
 
 const needsLeader = (word: string): boolean => ['primary', 'leader', 'followers'].includes(word)
 
 /** Error for an unknown target, in one line that lists the known ones. */
-export const describeUnknownTarget = (stranger: string, { members }: Topology): string => {
+export const describeUnknownTarget = (stranger: string, topology: Topology): string => {
+  const { members, helpers = [] } = topology
+  const helper = helpers.find((one) => one.name === stranger || belongsTo(one, stranger))
+  if (helper !== undefined) {
+    const advice = helper.service ? `add ${helper.service} to --service` : 'make it a member'
+    return `${JSON.stringify(stranger)} takes no faults, and can only be the end of a link: ${advice}`
+  }
   if (needsLeader(stranger))
     return `this system does not report its leader, so \`${stranger}\` cannot be a target`
   const words = Object.keys(targetWords).join(', ')
   return (
     `unknown node or role ${JSON.stringify(stranger)}; ` +
-    `nodes: ${namesOf(members)}; roles: ${rolesOf(members)}; other targets: ${words}`
+    `nodes: ${namesOf(members)}; roles: ${rolesOf(members)}; other targets: ${words}` +
+    (helpers.length === 0 ? '' : `; other ends of links: ${namesOf(helpers)}`)
   )
 }
 
@@ -185,14 +221,17 @@ export const maxTargetCount = (
   role?: string,
 ): number => {
   const own = role === undefined ? members : members.filter((member) => member.role === role)
-  if (Array.isArray(wanted)) return own.filter(({ name }) => wanted.includes(name)).length
+  if (Array.isArray(wanted)) {
+    const names = expandNames(wanted, members)
+    return own.filter(({ name }) => names.includes(name)).length
+  }
   const word = typeof wanted === 'string' ? wanted : undefined
   if (word === 'primary' || word === 'leader') return Math.min(1, own.length)
   if (word === 'followers') return Math.max(0, own.length - 1)
   if (word !== undefined && picks.some((pick) => pick === word))
     return Math.min(own.length, countTargets[word as (typeof picks)[number]](members.length))
   const meant = typeof wanted === 'object' && 'role' in wanted ? wanted : { role: String(wanted) }
-  const having = own.filter((member) => member.role === meant.role).length
+  const having = own.filter((member) => belongsTo(member, meant.role)).length
   return Math.min(having, countTargets[('pick' in meant && meant.pick) || 'all'](having))
 }
 

@@ -1,15 +1,17 @@
 /** Describes a system's cluster to fault planners. */
+import { defined } from '../../results/defined.ts'
 import { readVersions } from '../cluster/versions.ts'
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 
 /** @param version as the user wrote it @throws UsageError for an unknown version */
 export const topologyOf = (system: System, nodes: number, version?: string): Topology => {
-  const { spareDisks, upgrades } = system
+  const { spareDisks, upgrades, helpers, dependencies } = system
   const members = system.members(nodes)
   const initial = members.map(({ name }) => name).map(readVersions(system, members, version))
   return {
     members,
+    ...defined({ helpers, dependencies }),
     hasPrimaries: system.primaries !== undefined,
     hasMembership: system.membership !== undefined,
     ...(system.hasMaelstromFaults && { hasMaelstromFaults: true }),

@@ -9,6 +9,7 @@ import type { PlannedEpisode, Schedule, Trigger } from '../../results/schedule.t
 import { compilePattern } from '../patterns.ts'
 import type { PrintedLine } from '../plugin/capabilities/logs.ts'
 import type { ClusterNode } from '../plugin/members.ts'
+import { belongsTo } from './targets.ts'
 import { findAwaitedEpisode } from './times.ts'
 
 /** Callbacks of a waiting episode. */
@@ -79,7 +80,7 @@ export class Triggers {
         const expression = compilePattern(pattern)
         const heard = nth(trigger.nth, came)
         const names = nodes
-          .filter((one) => (node ?? one.name) === one.name && (role ?? one.role) === one.role)
+          .filter((one) => (node ?? one.name) === one.name && belongsTo(one, role ?? one.role))
           .map(({ name }) => name)
         return this.add({
           printed: (line) => {

@@ -55,12 +55,13 @@ export const chooseClient = (
       ),
     ...(isPrimary && {
       primaries: async (cluster, signal) => {
+        const serving = cluster.nodes.filter(({ serves }) => serves)
         const leads = await Promise.all(
-          cluster.nodes.map((node) =>
+          serving.map((node) =>
             isPrimary(targetOf({ cluster, node, options: {} }), signal).catch(() => false),
           ),
         )
-        return cluster.nodes.filter((_, at) => leads[at]).map(({ name }) => name)
+        return serving.filter((_, at) => leads[at]).map(({ name }) => name)
       },
     }),
   })

@@ -1,9 +1,11 @@
 /**
  * Connects a ready-made client to the services of a compose file. A node is ready when its health check succeeds, if it has
- * one, and the client gets its first answer. This needs data only and no files, so it also works in the deterministic machine.
+ * one, and the client gets its first answer, if it takes clients. This needs data only and no files, so it also works in the
+ * deterministic machine.
  */
 import type { Catalog } from '../catalog.ts'
 import { monotonicMs } from '../clock.ts'
+import { listServing } from '../cluster/cluster.ts'
 import { BrokenClient, messageOf, UsageError } from '../errors.ts'
 import type { ClientContext } from '../plugin/client.ts'
 import type { Cluster } from '../plugin/cluster.ts'
@@ -16,10 +18,16 @@ import { filesNamed, wordsIn } from './login.ts'
 
 interface TestedService {
   readonly name: string
-  /** The port that clients use. */
-  readonly port: number
+  /** The port that clients use; absent if the service takes none. */
+  readonly port?: number
   readonly environment: Target['environment']
   readonly health: readonly string[] | undefined
+}
+
+interface AskedClients extends ClientChoice {
+  readonly services: readonly TestedService[]
+  /** Whether some service takes both clients and faults. Only its nodes can be asked for, and hit as, the leader. */
+  readonly canLead: boolean
 }
 
 export type ClientSide = Pick<
@@ -27,19 +35,18 @@ export type ClientSide = Pick<
   'options' | 'clients' | 'claims' | 'primaries' | 'ready' | 'wallTime'
 >
 
-export default function describeClients(
-  asked: ClientChoice & { readonly services: readonly TestedService[] },
-  catalog: Catalog,
-): ClientSide {
+export default function describeClients(asked: AskedClients, catalog: Catalog): ClientSide {
   const chosen = chooseClient(asked, catalog)
   const access = new ServiceAccess(chosen, asked.services)
   const { wallTime } = chosen.protocol
+  const { primaries, ...described } = chosen.describeSystem((context) => access.target(context))
   return {
-    ...chosen.describeSystem((context) => access.target(context)),
+    ...described,
+    ...(primaries && asked.canLead && { primaries }),
     ready: (cluster, signal) => access.ready(cluster, signal),
     ...(wallTime && {
-      wallTime: (node, cluster, signal) =>
-        wallTime(access.target({ cluster, node, options: {} }), signal),
+      wallTime: async (node, cluster, signal) =>
+        node.serves ? wallTime(access.target({ cluster, node, options: {} }), signal) : undefined,
     }),
   }
 }
@@ -73,7 +80,7 @@ class ServiceAccess {
     return {
       ...context,
       node: this.redirected(node),
-      cluster: { ...cluster, nodes: cluster.nodes.map((other) => this.redirected(other)) },
+      cluster: { ...cluster, nodes: listServing(cluster).map((other) => this.redirected(other)) },
       environment: this.serviceOf(node).environment,
       command: [],
       ...this.learned.get(node.name),
@@ -83,14 +90,15 @@ class ServiceAccess {
 
   private redirected(node: ClusterNode): ClusterNode {
     const { port } = this.serviceOf(node)
-    return { ...node, endpoint: () => node.endpoint(port) }
+    return { ...node, endpoint: () => node.endpoint(port!) }
   }
 
   async ready(cluster: Cluster, signal: AbortSignal): Promise<void> {
     await Promise.all(
-      cluster.nodes.map(async (node) => {
+      [...new Set([...cluster.nodes, ...listServing(cluster)])].map(async (node) => {
         const { health } = this.serviceOf(node)
         if (health !== undefined) await cluster.exec(node.name, health)
+        if (!node.serves) return
         try {
           await this.learn({ cluster, node, options: {} })
           await this.chosen.protocol.ready(this.target({ cluster, node, options: {} }), signal)

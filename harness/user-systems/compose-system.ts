@@ -10,7 +10,13 @@ import { restarts } from '../compose/keys.ts'
 import { networkOf, remarkNetworks } from '../compose/networks.ts'
 import { ComposeFile } from '../compose/read.ts'
 import { type Consent, requireConsent } from '../compose/rights.ts'
-import { membersOf, replicasOf, type Selection, selectServices } from '../compose/select.ts'
+import {
+  listDependencies,
+  membersOf,
+  replicasOf,
+  type Selection,
+  selectServices,
+} from '../compose/select.ts'
 import { healthOf, imageOf, portsOf, specOf } from '../compose/spec.ts'
 import { remarkVolumes } from '../compose/volumes.ts'
 import type { NodeSpec } from '../plugin/container.ts'
@@ -27,8 +33,10 @@ export interface ComposeSystem extends ClientChoice, Consent {
   readonly compose: readonly string[]
   /** Files of variables that replace the `.env` beside the first compose file. */
   readonly envFiles?: readonly string[]
-  /** Globs of the services that are tested. */
+  /** Globs of the services that take faults. */
   readonly services: readonly string[]
+  /** Globs of the services that clients connect to; absent: those that take faults. */
+  readonly clientServices?: readonly string[]
   /** Globs of further services to start, on which no tested one depends. */
   readonly helpers?: readonly string[]
   /** The port that clients use, if the compose file leaves that open. */
@@ -42,16 +50,19 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
     shell,
     envFiles: asked.envFiles ?? [],
   })
-  const selection = selectServices(file, { services: asked.services, helpers: asked.helpers ?? [] })
+  const selection = withoutOtherProtocols(selectServices(file, asked), { file, asked, catalog })
   const composed = new Composed(file, selection)
-  const services = selection.tested.map((name) => ({
+  const services = [...new Set([...selection.tested, ...selection.serving])].map((name) => ({
     name,
-    port: asked.port ?? portOf(file, name, client.protocol),
+    ...(selection.serving.includes(name) && {
+      port: asked.port ?? portOf(file, name, client.protocol),
+    }),
     environment: file.variablesOf(name),
     health: healthOf(file.service(name)),
   }))
   const { askLeader } = asked
-  const data = { client: asked.client, ...defined({ askLeader }), services }
+  const canLead = selection.tested.some((name) => selection.serving.includes(name))
+  const data = { client: asked.client, ...defined({ askLeader }), services, canLead }
   const system = composed.system(describeClients(data, catalog))
   const specs = new Map<string, NodeSpec>()
   for (const service of composed.participants) {
@@ -76,6 +87,33 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
   return { name: asked.name ?? file.name, system, remarks, variables, source }
 }
 
+/**
+ * `--service worker,redis --client http` means that only the workers take clients. Such a service shows itself by its
+ * ports: all are those of other protocols.
+ */
+const withoutOtherProtocols = (
+  selection: Selection,
+  { file, asked, catalog }: { file: ComposeFile; asked: ComposeSystem; catalog: Catalog },
+): Selection => {
+  const { client, protocol } = chooseClient(asked, catalog)
+  // A client program may speak any protocol.
+  if (asked.clientServices?.length || client === 'stdio') return selection
+  const others = [...catalog.protocols.values()]
+    .map(({ port }) => port)
+    .filter((port) => port !== protocol.port && port !== asked.port)
+  const foreign = selection.serving.filter((service) => {
+    const ports = portsOf(file, service)
+    return ports.length > 0 && ports.every((port) => others.includes(port))
+  })
+  if (foreign.length === selection.serving.length) return selection
+  for (const service of foreign)
+    file.remark(
+      `gets faults but no clients, because its port is not for the client ${client}; --client-service overrides this`,
+      service,
+    )
+  return { ...selection, serving: selection.serving.filter((name) => !foreign.includes(name)) }
+}
+
 class Composed {
   readonly participants: readonly string[]
 
@@ -90,7 +128,7 @@ class Composed {
     const { file, selection } = this
     const { tested } = selection
     const size = tested.reduce((sum, service) => sum + replicasOf(file, service), 0)
-    const helpers = selection.helpers.flatMap((service) => membersOf(file, service, 'helper'))
+    const helpers = selection.helpers.flatMap((service) => membersOf(file, service, selection))
     const image = imageOf(file, tested[0]!)
     return {
       summary: `${tested.join(', ')} of ${file.file}`,
@@ -106,11 +144,12 @@ class Composed {
           membersOf(
             file,
             service,
-            'server',
+            selection,
             tested.length === 1 ? nodes : replicasOf(file, service),
           ),
         ),
       helpers,
+      dependencies: listDependencies(file, selection),
       network: (members) =>
         networkOf(
           file,
@@ -151,7 +190,8 @@ const portOf = (file: ComposeFile, service: string, protocol: Protocol): number 
   if (ports.length === 0)
     throw file.wrong(
       ['services', service],
-      'no port for the clients: add it to "ports" or "expose", or use an option such as --port 8080',
+      'no port for the clients: add it to "ports" or "expose", name other services with --client-service, ' +
+        'or use an option such as --port 8080',
     )
   throw file.wrong(
     ['services', service],

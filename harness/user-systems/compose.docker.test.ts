@@ -129,7 +129,7 @@ describe('services of a compose file in containers', () => {
     expect(
       await inNode('node-1', 'cat /var/lib/own/from-image; wc -l < /var/lib/own/arguments'),
     ).toBe('image\n2')
-    await expect(cluster.exec('seed', ['true'])).rejects.toThrow('no node is called seed')
+    expect(await inNode('seed', 'echo alive')).toBe('alive')
     await kill(['node-2'])
     await wipe(['node-2'])
     expect(await isWiped('node-2')).toBe(true)

@@ -51,11 +51,14 @@ describe('the guide for a system of one’s own', () => {
     expect(sections.map(({ steps }) => steps.length)).toEqual([4, 3, 4, 2])
   })
 
-  test.each([...sections, ...readGuide('extending.md')])('$title', async ({ title, steps }) => {
-    let at = folder
-    for (const step of title === sections[0]!.title ? steps.slice(1) : steps)
-      at = await perform(step, at)
-  })
+  test.each([...sections, ...readGuide('extending.md'), ...readGuide('applications.md')])(
+    '$title',
+    async ({ title, steps }) => {
+      let at = folder
+      for (const step of title === sections[0]!.title ? steps.slice(1) : steps)
+        at = await perform(step, at)
+    },
+  )
 
   test('its replicas replicate: in the quiet run each answers in the end with what only the primary takes', () => {
     const isReplicated = ({ folder: run }: { folder: string }) =>
@@ -76,7 +79,7 @@ describe('the guide for a system of one’s own', () => {
 
   test('the command that repeats a run sets the variables that its compose file took', async () => {
     const isLogged = ({ folder: run }: { folder: string }) =>
-      'variables' in JSON.parse(readFileSync(join(run, files.run), 'utf8'))
+      'APPENDONLY' in (JSON.parse(readFileSync(join(run, files.run), 'utf8')).variables ?? {})
     const [run] = listRuns(join(folder, 'results', 'runs')).filter(isLogged)
     const { command } = JSON.parse(readFileSync(join(run!.folder, files.run), 'utf8'))
     expect(command).toMatch(/^APPENDONLY=yes npx schism test /)

@@ -47,6 +47,64 @@ services:
 )
 const nodes: ComposeSystem = { compose: [three], services: ['node[12]'], client: 'http' }
 
+describe('an application in a compose file', () => {
+  const compose = [
+    file(
+      'application.yml',
+      `services:
+  migrate: {image: a}
+  queue: {image: a, expose: [6379]}
+  api: {image: a, expose: [8080], depends_on: [queue]}
+  worker:
+    image: a
+    scale: 2
+    depends_on: {queue: {condition: service_started}, migrate: {condition: service_completed_successfully}}
+`,
+    ),
+  ]
+  const workers = { compose, services: ['worker'], clientServices: ['api'], client: 'http' }
+  const plan = async (system: ComposeSystem, more: object) => {
+    const { spec, catalog } = await resolved(system)
+    return planRun({ ...spec, seed: 1, options: {}, ...more }, catalog)
+  }
+  const servingIn = async (system: ComposeSystem) =>
+    (await plan(system, {})).members.filter(({ serves }) => serves).map(({ name }) => name)
+
+  test('has clients only at the client services, also when its run is repeated', async () => {
+    expect(await servingIn(workers)).toEqual(['api'])
+    expect((await plan(workers, {})).command).toContain('--service worker --client-service api')
+  })
+
+  test('has no clients at a service of another protocol', async () => {
+    const both = { compose, services: ['api', 'queue'], client: 'http' }
+    expect(await servingIn(both)).toEqual(['api'])
+    expect(await servingIn({ ...both, client: 'stdio:x' })).toEqual(['api', 'queue'])
+  })
+
+  test('gets partitions along its dependencies', async () => {
+    const { schedule } = await plan(workers, { faults: ['partition'], timeLimitS: 600 })
+    const plans = schedule.episodes.map((episode) => episode.plan)
+    expect(plans[0]).toMatchObject({ shape: 'isolate' })
+    expect(plans).toContainEqual({ shape: 'link', from: 'worker', to: 'queue', way: 'both' })
+    expect(JSON.stringify(plans)).not.toContain('migrate')
+  })
+
+  test('refuses to kill a service that takes no faults, and says what to write', async () => {
+    const kill = (targets: unknown) =>
+      plan(workers, {
+        planFile: join(
+          folder,
+          file(
+            'kill.json',
+            JSON.stringify({ episodes: [{ at: 1, for: 1, fault: 'kill', plan: { targets } }] }),
+          ),
+        ),
+      })
+    await expect(kill(['worker'])).resolves.toBeDefined()
+    await expect(kill('queue')).rejects.toThrow(/"queue" takes no faults.*add queue to --service$/)
+  })
+})
+
 describe('services of a compose file', () => {
   test('are a system with its helpers, under a name that is nobody’s', async () => {
     const { spec, system, remarks } = await resolved(nodes)

@@ -1,5 +1,5 @@
 /** The starting points for a system of one's own: folders of `examples/`, which the tests run too. */
-import { copyFileSync, existsSync, readdirSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../errors.ts'
 
@@ -8,6 +8,15 @@ export const starts = {
     summary: 'a Docker Compose file, without code',
     next: [
       'npx schism test --compose docker-compose.yml --service redis --client redis --workload register --time-limit 20',
+    ],
+  },
+  application: {
+    summary:
+      'a Docker Compose file with BullMQ workers, which are killed, paused and cut from Redis',
+    next: [
+      'npm install --prefix app',
+      'npx schism test --compose docker-compose.yml --service worker --client-service api --client http ' +
+        '--workload set --promise eventual --faults kill,pause,partition --rate 50 --time-limit 30',
     ],
   },
   system: {
@@ -57,6 +66,6 @@ export const writeStart = (start: Start, folder: string, only?: string): readonl
   const taken = names.filter((name) => existsSync(join(folder, name)))
   if (taken.length > 0)
     throw new UsageError(`already in this folder: ${taken.join(', ')}; nothing was written`)
-  for (const name of names) copyFileSync(join(from, name), join(folder, name))
+  for (const name of names) cpSync(join(from, name), join(folder, name), { recursive: true })
   return names
 }

@@ -11,7 +11,7 @@ import type { PreparedImage } from '../cluster/docker/build.ts'
 import { membersOf } from '../cluster/docker/docker.ts'
 import { attempt, type Engine, openEngine } from '../cluster/docker/engine.ts'
 import { ensureBuilt, type Images, prepareImages } from '../cluster/docker/images.ts'
-import { EnvironmentError } from '../errors.ts'
+import { EnvironmentError, NotReady } from '../errors.ts'
 import type { System } from '../plugin/system.ts'
 import { settleAll } from '../promises.ts'
 import { packFiles } from './archive.ts'
@@ -186,7 +186,11 @@ const runUntilHeld = async (
   try {
     for await (const message of runMachine(qemu, mailbox, signal)) {
       if ('line' in message) progress(`snapshot: ${message.line}`)
-      if ('problem' in message) throw new EnvironmentError(`in the machine: ${message.problem}`)
+      if ('problem' in message) {
+        const { message: problem, log } = message.problem
+        const summary = `in the machine: ${problem}`
+        throw log ? new NotReady(summary, problem, log) : new EnvironmentError(summary)
+      }
     }
     if (qemu.state !== 'held') throw qemu.explainEnd()
     await qemu.saveSnapshot()

@@ -124,9 +124,9 @@ export const defineDamageFault = <P extends DamagePlan>({
     healed: checkDamageHealed,
   })
 
-/** Generated plans always hit the last node that serves clients. */
+/** Generated plans always hit the last node that serves clients, or the last of all if only helpers do. */
 export const planDamageTargets = ({ members }: Topology): Targets => [
-  members.findLast(({ serves }) => serves)!.name,
+  (members.findLast(({ serves }) => serves) ?? members.at(-1)!).name,
 ]
 
 /** Why a plan without `force` must not run: it may hit more than a minority. */

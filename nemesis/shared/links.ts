@@ -9,9 +9,12 @@ import {
   type Cluster,
   defineFault,
   type Evidence,
+  expandNames,
   type Fault,
   type Json,
   type Link,
+  listEnds,
+  type Member,
   minorityOf,
   planTargets,
   type Random,
@@ -19,6 +22,7 @@ import {
   type Shaping,
   type Topology,
   targets,
+  unknownEnds,
   unknownTargets,
 } from '../../harness/index.ts'
 
@@ -53,11 +57,11 @@ export const linkChecks = {
     if ('of' in links) return unknownTargets(links.of, topology)
     const ends = new Set(links.flatMap(({ from, to }) => [from, to]))
     ends.delete(CLIENTS)
-    return unknownTargets([...ends], topology)
+    return unknownEnds([...ends], topology)
   },
-  refuses({ links }: { readonly links: Links }, { members }: Topology): string | undefined {
+  refuses({ links }: { readonly links: Links }, topology: Topology): string | undefined {
     if ('of' in links)
-      return members.length === 1 && links.with !== 'clients' && links.with !== 'all'
+      return listEnds(topology).length === 1 && links.with !== 'clients' && links.with !== 'all'
         ? 'a single node only has links with clients: set "with": "clients"'
         : undefined
     const loop = links.find(({ from, to }) => from === to)
@@ -109,10 +113,12 @@ export const resolveLinks = async (
   cluster: Cluster,
   wanted: Links,
 ): Promise<{ readonly targets: readonly string[]; readonly links: readonly Link[] }> => {
-  const all = cluster.nodes.map(({ name }) => name)
+  const ends = listEnds(cluster)
+  const all = ends.map(({ name }) => name)
   if (!('of' in wanted)) {
-    const named = wanted.flatMap(({ from, to }) => [from, to])
-    return { targets: all.filter((name) => named.includes(name)), links: unique(wanted) }
+    const listed = wanted.flatMap((link) => expandLink(link, ends))
+    const named = listed.flatMap(({ from, to }) => [from, to])
+    return { targets: all.filter((name) => named.includes(name)), links: unique(listed) }
   }
   const names = await resolveTargets(cluster, wanted.of)
   const { with: partner = 'nodes', way = 'both' } = wanted
@@ -128,6 +134,12 @@ export const resolveLinks = async (
   return { targets: names, links: unique(found) }
 }
 
+/** The links between the members of two ends, each of which may be a role or a service. */
+const expandLink = (link: Link, ends: readonly Member[]): readonly Link[] =>
+  expandNames([link.from], ends).flatMap((from) =>
+    expandNames([link.to], ends).flatMap((to) => (from === to ? [] : [{ from, to }])),
+  )
+
 const unique = (found: readonly Link[]): readonly Link[] => [
   ...new Map(found.map(({ from, to }) => [`${from} ${to}`, { from, to }])).values(),
 ]
@@ -136,7 +148,7 @@ const unique = (found: readonly Link[]): readonly Link[] => [
 export const planLinks = (topology: Topology, random: Random, nth: number): Links => {
   const names = topology.members.map(({ name }) => name)
   const [one = '', other = ''] = random.shuffle(names)
-  if (names.length === 1) return { of: [one], with: 'clients' }
+  if (names.length === 1 && !topology.dependencies?.length) return { of: [one], with: 'clients' }
   const first = planTargets(topology, random, nth, 'minority')
   if (nth === 0) return { of: first }
   const choices: readonly Links[] = [
@@ -144,7 +156,7 @@ export const planLinks = (topology: Topology, random: Random, nth: number): Link
     { of: [one], way: random.pick(['in', 'out'] as const) },
     { of: random.shuffle(names).slice(0, minorityOf(names.length)), with: 'all' },
     { of: 'all' },
-    [{ from: one, to: other }],
+    other === '' ? { of: [one] } : [{ from: one, to: other }],
     { of: [one], with: 'clients' },
   ]
   return random.pick(choices.filter((links) => !topology.hasMaelstromFaults || !('with' in links)))

@@ -8,6 +8,7 @@ import {
   type Echo,
   type EchoOptions,
   type Link,
+  listEnds,
 } from '../../harness/index.ts'
 
 /** The echo replies between two ends. */
@@ -27,7 +28,7 @@ export const measureRoundTrips = async (
   shaped: readonly Link[],
   { most = Number.POSITIVE_INFINITY, ...options }: RoundTripOptions,
 ): Promise<readonly RoundTrip[]> => {
-  const names = cluster.nodes.map(({ name }) => name)
+  const names = listEnds(cluster).map(({ name }) => name)
   const pairs = names.flatMap((from, place) =>
     [...names.slice(place + 1), CLIENTS].map((to) => {
       const ways = shaped.filter(

@@ -57,6 +57,7 @@ export const reason = z.object({
   code: z.enum(reasonCodes),
   message: z.string(),
   checker: z.string().exactOptional().describe('checker that has no verdict'),
+  log: z.array(z.string()).readonly().exactOptional().describe('last lines of the nodes at fault'),
 })
 
 /** `verdict.json`, and an element of `results` wherever verdicts are printed. */

@@ -40,6 +40,9 @@ const advice: AdviceTable = {
     'The final reads did not start or did not complete. See the errors below, and allow operations more ' +
     'time (--operation-timeout).',
   'fault-without-effect': NO_EFFECT,
+  'fault-unnoticed':
+    'Cut links that the system uses: name them in a plan (--plan), or run longer (--time-limit). With --compose, ' +
+    'schism finds them in depends_on.',
   'duplicate-writes':
     'Write every value only once (in a test: --option values=unique), so that each read identifies its write.',
   'incomplete-run': 'Run the test again, and let it end.',
@@ -63,7 +66,8 @@ const advice: AdviceTable = {
   infrastructure: RUN_AGAIN,
   'build-failed':
     'Correct the step that failed, or give the build the network access that it needs. docker build prints the whole log.',
-  'not-ready': 'A node did not serve. Its last lines are above; its whole log is further down.',
+  'not-ready':
+    'Look at the log of the node that did not serve. The folder of the run has all logs.',
   'fault-failed': NO_EFFECT,
   'fault-not-healed': RUN_AGAIN,
   'disk-full': 'Make room on the disk, or keep the runs elsewhere (--store).',

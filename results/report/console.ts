@@ -1,7 +1,7 @@
 /**
  * The verdict on the console: the sentence first, then the proof, the faults around it, the numbers, and how to
- * repeat the run. Plain lines of at most 100 columns that read the same in a CI log without colours; only the command
- * and the paths are longer, so that they can be copied.
+ * repeat the run. Plain lines of at most 100 columns that read the same in a CI log without colours; only the command,
+ * the paths and quoted logs are longer, so that they can be copied.
  */
 import { existsSync } from 'node:fs'
 import chalk from 'chalk'
@@ -47,6 +47,9 @@ const ERRORS_MAX = 4
 /** More lines than these would hide the rest; the page has them. */
 const PRINTED_MAX = 12
 const WHOLE_RUN_MAX = 20
+const QUOTED_MAX = 60
+/** The end of a line of a log often has the cause, so it may be wider than the report. */
+const QUOTED_WIDTH = 240
 
 /** The report as text, without a newline at its end. Colours follow chalk's level, hence NO_COLOR. */
 export const consoleReport = (report: ConsoleReport): string => {
@@ -63,6 +66,7 @@ export const consoleReport = (report: ConsoleReport): string => {
   const paths = { repeat: run?.command, inside, run: folder, messages, report: reportPath }
   return joinBlocks([
     titleLines(findings),
+    quotedLogLines(verdict),
     summaryLines(findings),
     shownProof === undefined || shownProof.total === 0 ? [] : proofLines(shownProof),
     shownProof === undefined ? [] : contextLines(shownProof, knowsFaults(findings)),
@@ -101,6 +105,12 @@ const titleLines = (findings: Findings): readonly string[] => {
     at === 0 ? `${tones[tone](word)}  ${chalk.bold(text)}` : ' '.repeat(indent) + chalk.bold(text),
   )
 }
+
+const quotedLogLines = ({ reasons }: VerdictRecord): readonly string[] =>
+  reasons
+    .flatMap(({ log = [] }) => log)
+    .slice(0, QUOTED_MAX)
+    .map((text) => `  ${line(text, QUOTED_WIDTH)}`)
 
 const label = (text: string): string => chalk.dim(text.padEnd(LABEL_WIDTH))
 

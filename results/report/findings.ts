@@ -22,7 +22,12 @@ export const findingsOf = (
 ): Findings => ({ run, verdict, measures: measure(history), events: readRunEvents(history) })
 
 /** Reasons that mean that the run tested too little. Others mean that a checker could not decide. */
-const VACUOUS: readonly ReasonCode[] = ['vacuous', 'too-few-operations', 'fault-without-effect']
+const VACUOUS: readonly ReasonCode[] = [
+  'vacuous',
+  'too-few-operations',
+  'fault-without-effect',
+  'fault-unnoticed',
+]
 
 /** Why a run without a verdict proves nothing; undefined if it might with more time or memory. */
 export const findVacuity = ({ verdict }: Findings): Reason | undefined =>

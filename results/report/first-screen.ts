@@ -37,7 +37,7 @@ export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) =
     provesNothing: findVacuity(findings) !== undefined,
     headline: shortHeadline(findings),
     /** What went wrong in the harness or the environment. */
-    problems: someLines(errorsOf(verdict).map(({ message }) => message)),
+    problems: someLines(errorsOf(verdict).flatMap(({ message, log = [] }) => [message, ...log])),
     /** Why checkers could not decide. */
     reasons: hasStarted ? undecided(findings) : [],
     advice: isSettled ? [] : adviceFor(findings),
@@ -46,8 +46,8 @@ export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) =
     standing: isSettled || isViolated ? standingOf(findings) : {},
     found: isSettled || isViolated || !hasStarted ? found(findings) : passed(findings),
     notes: someLines(notesOf(findings)),
-    /** If the harness failed: the last lines that the nodes printed. */
-    lastLines: outcome === 'error' ? lastLines : [],
+    /** If the harness failed: the last lines that the nodes printed, unless a problem quotes those at fault. */
+    lastLines: outcome === 'error' && verdict.reasons.every(({ log }) => !log) ? lastLines : [],
     command: run && line(run.command, 10_000),
   }
 }

@@ -1,5 +1,7 @@
 import { execa } from 'execa'
 import { describe, expect, it } from 'vitest'
+import { classifyError } from '../../classify-error.ts'
+import type { Cluster } from '../../plugin/cluster.ts'
 import { dockerCluster } from './docker.ts'
 import { leftOf, measured, toyRequest, toySystem, withCluster } from './testing/toy-cluster.ts'
 
@@ -57,22 +59,37 @@ describe('a docker cluster', () => {
   })
 
   it('that never serves says why and quotes the log', async () => {
-    const ready = () => Promise.reject(new Error('n2 does not lead'))
+    let reason: string | undefined = 'n2 does not lead'
+    const ready = async ({ nodes }: Cluster) => {
+      if (reason !== undefined) throw new Error(reason)
+      nodes[0]!.endpoint(80)
+      await Promise.resolve()
+      nodes[1]!.endpoint(80)
+      await new Promise(() => {})
+    }
     await withCluster({ nodes: 2, system: toySystem({ ready }) }, async (cluster) => {
       const waiting = cluster.awaitReady(1000, signal)
       await expect(waiting).rejects.toThrow(
         'toy is not ready after 1 s: n2 does not lead\n  n2: start',
       )
+      reason = undefined
+      await expect(cluster.awaitReady(200, signal)).rejects.toThrow(
+        'it did not answer (last asked: n2)\n  n2: start',
+      )
     })
   })
 
-  it('whose node ends at once says so without waiting', async () => {
+  it('whose node or helper ends says so without waiting, even if the check hangs', async () => {
     const spec = () => ({ argv: ['sh', '-c', 'echo bad config; exit 7'], dataFolder: '/data' })
-    await withCluster({ nodes: 1, system: toySystem({ spec }) }, async (cluster) => {
-      const waiting = cluster.awaitReady(60_000, signal)
-      await expect(waiting).rejects.toThrow(
-        'toy is not ready: n1 (exit code 7) ended\n  n1: bad config',
-      )
+    const helpers = [{ name: 'db', role: 'helper', serves: false }]
+    const system = { ...toySystem({ spec, ready: () => new Promise(() => {}) }), helpers }
+    await withCluster({ nodes: 1, system }, async (cluster) => {
+      const failure = () => cluster.awaitReady(3_600_000, signal).catch(classifyError)
+      await expect.poll(failure, { timeout: 60_000 }).toEqual({
+        code: 'not-ready',
+        message: 'toy is not ready: db (exit code 7), n1 (exit code 7) ended',
+        log: ['db: bad config', 'n1: bad config'],
+      })
     })
   })
 

@@ -132,7 +132,7 @@ export const startContainers = async (
     nodes: all.slice(0, count),
     helpers: all.slice(count),
     peers: peers.slice(0, count).map(clusterNode),
-    helperPeers: peers.slice(count),
+    helperPeers: peers.slice(count).map(clusterNode),
     facts: {
       ...factsOf(info, [...new Set(members.map(images.of))], subnet),
       ...(isOverlay && { hosts: places.join(', ') }),

@@ -51,6 +51,10 @@ describe('the network of a docker cluster', () => {
   })
 
   it('counts the packets that a grudge drops, but not the probes', async () => {
+    // The probes of n1 arrive, and the kernel of n3 answers them over the cut link.
+    await network().setGrudge({ n1: ['n3'] })
+    await network().probe()
+    expect(await network().countDropped()).toBe(0)
     await network().setGrudge(halves)
     await network().probe()
     expect(await network().countDropped()).toBe(0)

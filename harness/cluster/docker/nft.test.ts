@@ -13,8 +13,10 @@ chain incoming {
 type filter hook input priority -300
 icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
 ip saddr { 198.18.0.11, 198.18.0.12 } udp dport 9 drop
+ip saddr { 198.18.0.11, 198.18.0.12 } icmp type destination-unreachable drop
 ip saddr { 198.18.0.11, 198.18.0.12 } counter drop comment "cut"
 ip6 saddr { fd53::b, fd53::c } udp dport 9 drop
+ip6 saddr { fd53::b, fd53::c } icmpv6 type destination-unreachable drop
 ip6 saddr { fd53::b, fd53::c } counter drop comment "cut"
 }
 }

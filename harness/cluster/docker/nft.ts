@@ -41,8 +41,12 @@ const dropChain = (
         passNeighbours,
         ...familiesOf(members).flatMap(({ family, addresses }) => {
           const match = `${family} ${side} { ${addresses.join(', ')} }`
-          // Only the system's own traffic is counted.
-          return [`${match} udp dport ${probePort} drop`, `${match} counter drop comment "cut"`]
+          // Only the system's own traffic is counted: no probe, and no "port unreachable" that answers one.
+          return [
+            `${match} udp dport ${probePort} drop`,
+            `${match} ${family === 'ip' ? 'icmp' : 'icmpv6'} type destination-unreachable drop`,
+            `${match} counter drop comment "cut"`,
+          ]
         }),
       ]),
   '}',

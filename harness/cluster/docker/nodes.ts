@@ -4,7 +4,7 @@
  */
 
 import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
-import { EnvironmentError, UsageError } from '../../errors.ts'
+import { EnvironmentError, NotReady, UsageError } from '../../errors.ts'
 import type { NodeSpec, StartsAfter } from '../../plugin/container.ts'
 import type { Peer } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
@@ -12,8 +12,8 @@ import { runCommand } from './channel.ts'
 import { inspectNode } from './containers.ts'
 import { attempt, type Engine } from './engine.ts'
 import type { Images } from './images.ts'
-import { lastLines } from './logs.ts'
 import { createNode, type DockerNode, type NodeRequest } from './node.ts'
+import { quoteLogs } from './ready.ts'
 
 /** A host of the cluster, while its agent starts. */
 export interface StartingHost {
@@ -31,7 +31,6 @@ interface NodesRequest extends Pick<NodeRequest, 'subnet' | 'labels' | 'storage'
 /** How long a node waits for another one. */
 const patienceMs = 60_000
 const pollMs = 200
-const quotedLines = 5
 
 interface Created {
   readonly node: DockerNode
@@ -122,8 +121,8 @@ const awaitNode = async (
       const what = isLate
         ? `is not ${until} after ${patienceMs / 1000} s`
         : `ended with ${State.ExitCode}`
-      const lines = await lastLines(node, quotedLines)
-      throw new EnvironmentError([`${name} ${what}`, ...lines].join('\n  '))
+      const reason = `${name} ${what}`
+      throw new NotReady(reason, reason, await quoteLogs([node]))
     }
     if (until === 'healthy' && (await isHealthy(node, spec, State.Health?.Status))) return
     await sleep(realClock(), milliseconds(pollMs), signal)

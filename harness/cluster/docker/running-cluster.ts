@@ -22,7 +22,7 @@ import { nodeMessages } from './messages.ts'
 import { nodeNetwork } from './network.ts'
 import { containerName, type DockerNode, writeFiles } from './node.ts'
 import { nodeProcesses } from './processes.ts'
-import { awaitReady } from './ready.ts'
+import { AskedNodes, awaitReady } from './ready.ts'
 import { nodeResources } from './resources.ts'
 import type { Addresses } from './subnet.ts'
 import { nodeTraffic } from './traffic/traffic.ts'
@@ -43,7 +43,7 @@ interface Parts {
   readonly helpers: readonly DockerNode[]
   /** The same nodes as clients and the system see them. */
   readonly peers: readonly ClusterNode[]
-  readonly helperPeers: readonly Peer[]
+  readonly helperPeers: readonly ClusterNode[]
   readonly facts: Readonly<Record<string, string>>
   readonly request: ClusterRequest
   /** The addresses that clients come from. */
@@ -62,7 +62,7 @@ const onHosts = <T>(
   })
 
 export const runningCluster = (parts: Parts): RunningCluster => {
-  const { hosts, peers, facts, request, host } = parts
+  const { hosts, peers, helpers, facts, request, host } = parts
   const { system, systemName } = request
   const own = system.members(request.nodes).length
   const nodes = parts.nodes.slice(0, own)
@@ -70,9 +70,11 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   const joined = new Set<string>()
   const exits = new ExitWatcher()
   const processes = insideOnly(processesOf(parts, exits), outside, system)
-  const members = nodes.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
+  const containers = [...parts.nodes, ...helpers]
+  const ends = [...nodes, ...helpers]
+  const members = ends.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
   const agentOf = ({ name }: { readonly name: string }): Agent =>
-    hosts.find(({ engine }) => engine === findNode(nodes, name).engine)!.agent
+    hosts.find(({ engine }) => engine === findNode(ends, name).engine)!.agent
   const ask = async (node: string, signal: AbortSignal) =>
     system.wallTime?.(findNode(running.nodes, node), running, signal)
   const clocks = onHosts(hosts, nodes, (_, agent, there) =>
@@ -84,8 +86,10 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   const canReset =
     system.hasAllInDataFolder === true &&
     !needs.some((need) => need === 'membership' || need === 'versions')
+  const askedNodes = new AskedNodes()
   const running: RunningCluster = {
-    nodes: peers.slice(0, own),
+    nodes: peers.slice(0, own).map((peer) => askedNodes.watch(peer)),
+    helpers: parts.helperPeers.map((peer) => askedNodes.watch(peer)),
     ...(system.spareDisks === undefined ? {} : { spareDisks: system.spareDisks }),
     facts,
     network: nodeNetwork(agentOf, { members, host }),
@@ -102,18 +106,19 @@ export const runningCluster = (parts: Parts): RunningCluster => {
       : { versions: nodeVersions(system.upgrades, parts, () => running) }),
     uptimeMs: monotonicMs,
     sleep: (ms, signal) => sleep(realClock(), milliseconds(ms), signal),
-    exec: async (node, argv) => execute(findNode(parts.nodes, node), argv),
-    argv: async (name) => readArgv(findNode(parts.nodes, name)),
+    exec: async (node, argv) => execute(findNode(containers, node), argv),
+    argv: async (name) => readArgv(findNode(containers, name)),
     primaries: () => askPrimaries(request, running),
     awaitReady: async (deadlineMs, signal) => {
       const ask = (either: AbortSignal) => system.ready(running, either)
-      await awaitReady({ systemName, nodes, deadlineMs, signal, ask })
+      const isStart = synced === undefined
+      await awaitReady({ systemName, nodes, helpers, isStart, askedNodes, deadlineMs, signal, ask })
       // Power failures must not undo the system's first start.
       synced ??= syncAllVolumes(parts)
       await synced
     },
     ...outputOf(nodes, exits),
-    saveLogs: (folder) => saveLogs([...parts.nodes, ...parts.helpers], folder, begun),
+    saveLogs: (folder) => saveLogs(containers, folder, begun),
     ...(canReset
       ? {
           reset: async () => {
