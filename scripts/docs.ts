@@ -15,6 +15,7 @@ import {
 import { type Catalog, findPlugInFile, loadCatalog } from '../harness/catalog.ts'
 import { listWorkloadsWithClient } from '../harness/run/choose-workload.ts'
 import { entryName, optionName, parameterNames, runParameters } from '../results/run-parameters.ts'
+import { typesOfPlans } from './fault-plans.ts'
 import { commandsText, jsonSchema, jsonText } from './json-docs.ts'
 import { describeKnownBugs } from './known-bugs.ts'
 import { formatTable } from './markdown.ts'
@@ -213,6 +214,7 @@ const wholePages: Readonly<Record<string, (catalog: Catalog) => string | Promise
   '../package.json': exportCheckers,
   '../harness/plugin/names.ts': typesOfNames,
   '../harness/judge/built-in.ts': listImports,
+  '../harness/library/cluster/fault-plans.ts': typesOfPlans,
   'commands.md': commandsText,
   'json.md': jsonText,
   'json-schema.json': jsonSchema,

@@ -45,7 +45,30 @@ export interface KeptNode {
   readonly shell: string
 }
 
+/** A container as a user's own driver reaches it. */
+export interface ContainerAddress {
+  readonly name: string
+  readonly role: string
+  readonly isHelper: boolean
+  readonly host: string
+  /** The TCP ports on which it listens now. */
+  readonly ports: readonly number[]
+}
+
+/** For users who drive a cluster from their own code. Covers helpers too. */
+export interface ContainerAccess {
+  list(): Promise<readonly ContainerAddress[]>
+  /** The last lines that a container has printed, across restarts. */
+  readLog(name: string, lines: number): Promise<readonly string[]>
+  /** As `Cluster.exec`. */
+  exec(name: string, argv: readonly string[]): Promise<string>
+  /** @throws EnvironmentError if this machine lacks what a fault needs */
+  requireAbilities(fault: string, needs: readonly Ability[]): Promise<void>
+}
+
 export interface RunningCluster extends Cluster {
+  /** Absent if the nodes are not containers. */
+  readonly access?: ContainerAccess
   /** For the report: engine, kernel, image and digest, subnet. */
   readonly facts: Readonly<Record<string, string>>
   /**

@@ -59,11 +59,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   )
   const workload = find('workload', catalog.workloads, workloadName)
   requireWorkload({ system: request.system, workload: workloadName }, system, catalog, request)
-  const nodes = request.nodes ?? system.sizes.default
-  if (!system.sizes.allowed.includes(nodes))
-    throw new UsageError(
-      `--nodes ${nodes}: ${request.system} runs with ${formatSizes(system.sizes.allowed)} nodes`,
-    )
+  const nodes = chooseSize(request, system)
   if (
     workload.needsPlan === true &&
     request.planFile === undefined &&
@@ -116,6 +112,19 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...(cluster === 'sim' ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } } : {}),
     environment: host,
   }
+}
+
+/** The number of nodes. @param place begins the message @throws UsageError if the system does not allow it */
+export const chooseSize = (
+  request: Pick<RunRequest, 'system' | 'nodes'>,
+  { sizes }: System,
+  place = '--nodes',
+): number => {
+  const nodes = request.nodes ?? sizes.default
+  if (sizes.allowed.includes(nodes)) return nodes
+  throw new UsageError(
+    `${place} ${nodes}: ${request.system} runs with ${formatSizes(sizes.allowed)} nodes`,
+  )
 }
 
 const formatSizes = (sizes: readonly number[]): string =>

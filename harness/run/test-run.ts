@@ -46,7 +46,7 @@ import { Suspects } from './suspects.ts'
 import { watchClocks, watchLeaders } from './watchers.ts'
 
 /** Usual deadline for the cluster to become ready, at its start and after the last heal; ms. */
-const READY_MS = 60_000
+export const READY_MS = 60_000
 
 /** The time for each step between the last operation and the last heal, ms. */
 const TIDY_UP_MS = 10_000

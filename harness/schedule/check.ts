@@ -40,10 +40,11 @@ export const checkSchedule = (
   return { ...schedule, episodes }
 }
 
-const checkPlan = (
+/** Returns the plan as its fault parses it. @throws UsageError that begins with `where` */
+export const checkPlan = (
   where: string,
-  { fault: name, plan }: PlannedEpisode,
-  { faults, topology }: ScheduleContext,
+  { fault: name, plan }: Pick<PlannedEpisode, 'fault' | 'plan'>,
+  { faults, topology }: Omit<ScheduleContext, 'timeLimitS'>,
 ): PlannedEpisode['plan'] => {
   const fault = faults.get(name)
   if (fault === undefined)

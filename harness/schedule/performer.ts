@@ -129,23 +129,32 @@ export class Performer {
     }
   }
 
-  /** Records as a warning what the fault has to say about an episode that is about to end. */
-  async recordRemark({ number, injection }: ActiveEpisode): Promise<void> {
-    const { cluster, faults, recorder } = this.options
+  /** What the fault has to say about an episode that is about to end. */
+  async findRemark({ number, injection }: ActiveEpisode): Promise<string | undefined> {
+    const { cluster, faults } = this.options
     const fault = faults.get(this.episode(number).fault)!
-    if (fault.remark === undefined || injection === undefined) return
+    if (fault.remark === undefined || injection === undefined) return undefined
     // A failure here must not prevent the heal.
-    const remark = await fault.remark(cluster, injection).catch(() => undefined)
+    return fault.remark(cluster, injection).catch(() => undefined)
+  }
+
+  /** Records that remark as a warning. */
+  async recordRemark(active: ActiveEpisode): Promise<void> {
+    const remark = await this.findRemark(active)
     if (remark === undefined) return
-    recorder.recordObservation({
+    this.options.recorder.recordObservation({
       kind: 'warning',
-      message: `${this.formatName(number)}: ${remark}`,
-      unnoticedEpisode: number,
+      message: `${this.formatName(active.number)}: ${remark}`,
+      unnoticedEpisode: active.number,
     })
   }
 
-  /** Heals an episode's fault and verifies that it is gone. @throws EnvironmentError if it is not */
-  async heal(active: ActiveEpisode): Promise<void> {
+  /**
+   * Heals an episode's fault and verifies that it is gone.
+   * @param othersWillEnd whether the other active episodes end by themselves, so that the evidence may wait for them
+   * @throws EnvironmentError if it is not gone
+   */
+  async heal(active: ActiveEpisode, othersWillEnd = true): Promise<Evidence> {
     const { cluster, clock, recorder, faults } = this.options
     const { number, injection } = active
     const { fault: name } = this.episode(number)
@@ -163,7 +172,7 @@ export class Performer {
           ? { held: true, summary: 'nothing was injected' }
           : await this.pollEvidence(
               () => fault.healed(cluster, injection),
-              () => this.active.size > 0,
+              () => othersWillEnd && this.active.size > 0,
             )
     } catch (error) {
       evidence = { held: false, summary: messageOf(error) }
@@ -174,6 +183,7 @@ export class Performer {
         `${this.formatName(number)} did not heal: ${evidence.summary}`,
         'fault-not-healed',
       )
+    return evidence
   }
 
   /** Records that another episode has replaced this one. The new episode's evidence also shows the end of this one. */

@@ -60,7 +60,10 @@ export const dockerCluster: ClusterKind = {
 }
 
 /** A failure is only a warning: it must not stop this run. */
-const removeLeftovers = async (engine: Engine, { progress }: ClusterRequest): Promise<void> => {
+export const removeLeftovers = async (
+  engine: Engine,
+  { progress }: Pick<ClusterRequest, 'progress'>,
+): Promise<void> => {
   try {
     const { containers } = await clean(engine, { all: false })
     if (containers.length > 0)
@@ -73,7 +76,7 @@ const removeLeftovers = async (engine: Engine, { progress }: ClusterRequest): Pr
   }
 }
 
-const removeRun = (engine: Engine, runId: string) =>
+export const removeRun = (engine: Engine, runId: string) =>
   (openOtherEngines().length > 0 ? removeOnAllHosts : removeLabelled)(
     engine,
     (labels) => labels[labelOf.run] === runId,

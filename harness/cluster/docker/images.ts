@@ -95,12 +95,13 @@ const ensurePulled = async (
 }
 
 type DebianImage = Extract<Image, { readonly packages: unknown }>
+type BuildRequest = Pick<ClusterRequest, 'progress' | 'signal'>
 
 export const ensureBuilt = async (
   engine: Engine,
   label: string,
   image: DebianImage,
-  request: ClusterRequest,
+  request: BuildRequest,
 ): Promise<PreparedImage> => {
   const { release = usualRelease } = image
   if (release === 'sid') return ensureSaved(engine, label, image, request)
@@ -115,7 +116,7 @@ const installPackages = (
   engine: Engine,
   image: DebianImage,
   options: Pick<BuildOptions, 'name' | 'labels'>,
-  { progress, signal }: ClusterRequest,
+  { progress, signal }: BuildRequest,
 ): Promise<PreparedImage> => {
   progress(`image ${options.name}: building with ${image.packages.join(', ')}`)
   const context = pack()
@@ -129,7 +130,7 @@ const ensureSaved = async (
   engine: Engine,
   label: string,
   image: DebianImage,
-  request: ClusterRequest,
+  request: BuildRequest,
 ): Promise<PreparedImage> => {
   const { progress, signal } = request
   const name = imageTag(label, renderDockerfile(image), 'saved')

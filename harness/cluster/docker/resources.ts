@@ -22,7 +22,7 @@ const LONG_PERIOD_US = 1_000_000
 const LEAST_QUOTA_US = 1_000
 
 /** Stands for no limit, because the engine cannot remove a limit of memory: more than any machine has. */
-const UNLIMITED_BYTES = 8 * 2 ** 40
+export const UNLIMITED_BYTES = 8 * 2 ** 40
 const LEAST_BYTES = 6 * 2 ** 20
 
 const BALLAST = '/dev/shm/schism-ballast'

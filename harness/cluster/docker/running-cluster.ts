@@ -6,8 +6,8 @@ import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode, Peer } from '../../plugin/members.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
 import { clusterMembership, insideOnly } from '../membership.ts'
+import { containerAccess, execute } from './access.ts'
 import type { Agent } from './agent.ts'
-import { runCommand } from './channel.ts'
 import { nodeClocks } from './clocks/clocks.ts'
 import { inspectNode } from './containers.ts'
 import { nodeDisks } from './disks/disks.ts'
@@ -92,6 +92,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
     helpers: parts.helperPeers.map((peer) => askedNodes.watch(peer)),
     ...(system.spareDisks === undefined ? {} : { spareDisks: system.spareDisks }),
     facts,
+    access: accessOf(parts, nodes),
     network: nodeNetwork(agentOf, { members, host }),
     traffic: nodeTraffic(agentOf, { members, host }),
     processes,
@@ -137,6 +138,14 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   }
   return running
 }
+
+const accessOf = ({ hosts, helpers, peers, request }: Parts, nodes: readonly DockerNode[]) =>
+  containerAccess({
+    hosts,
+    nodes: [...nodes, ...helpers],
+    members: peers.filter(({ name }) => nodes.some((node) => node.name === name)),
+    system: request.system,
+  })
 
 /** The two ways in which a run leaves its cluster. */
 const endingsOf = (
@@ -230,14 +239,4 @@ const membershipOf = (
       clock: realClock(),
     }),
   }
-}
-
-const execute = async (
-  { name, engine, container }: DockerNode,
-  argv: readonly string[],
-): Promise<string> => {
-  const { exitCode, output, errors } = await runCommand(engine, container, argv)
-  if (exitCode === 0) return output
-  const reason = (errors || output).trim().replaceAll(/\s*\n\s*/g, '; ')
-  throw new EnvironmentError(`${name}: ${argv.join(' ')} ended with ${exitCode}: ${reason}`)
 }

@@ -1,0 +1,69 @@
+/** Gives a user's own code the addresses, ports and logs of containers, and runs commands in them. */
+import { EnvironmentError } from '../../errors.ts'
+import type { Member } from '../../plugin/members.ts'
+import type { System } from '../../plugin/system.ts'
+import { type ContainerAccess, findNode } from '../cluster.ts'
+import { refuseMissing } from './abilities.ts'
+import type { Agent } from './agent.ts'
+import { runCommand } from './channel.ts'
+import type { Engine } from './engine.ts'
+import { lastLines } from './logs.ts'
+import type { DockerNode } from './node.ts'
+
+interface AccessParts {
+  readonly hosts: readonly { readonly engine: Engine; readonly agent: Agent }[]
+  readonly nodes: readonly DockerNode[]
+  /** The nodes that take faults. All others are helpers. */
+  readonly members: readonly Member[]
+  readonly system?: System
+}
+
+export const containerAccess = (parts: AccessParts): ContainerAccess => {
+  const { hosts, nodes, members, system } = parts
+  const describe = async ({ name, engine, addresses, networkPid }: DockerNode) => {
+    const member = members.find((one) => one.name === name)
+    const { agent } = hosts.find((host) => host.engine === engine)!
+    return {
+      name,
+      role: member?.role ?? 'helper',
+      isHelper: member === undefined,
+      host: addresses.ipv4,
+      ports: networkPid > 0 ? await listPorts(agent, networkPid) : [],
+    }
+  }
+  return {
+    list: () => Promise.all(nodes.map(describe)),
+    readLog: async (name, lines) => {
+      const node = findNode(nodes, name)
+      const versions = [...node.earlier, node.container]
+      const logs = versions.map((container) => lastLines({ ...node, container }, lines))
+      return (await Promise.all(logs)).flat().slice(-lines)
+    },
+    exec: async (name, argv) => execute(findNode(nodes, name), argv),
+    requireAbilities: async (fault, needs) => {
+      for (const { agent } of hosts)
+        await refuseMissing({ [fault]: needs }, { agent, ...(system && { system }) })
+    },
+  }
+}
+
+/** @throws EnvironmentError if the exit code is not 0 */
+export const execute = async (
+  { name, engine, container }: DockerNode,
+  argv: readonly string[],
+): Promise<string> => {
+  const { exitCode, output, errors } = await runCommand(engine, container, argv)
+  if (exitCode === 0) return output
+  const reason = (errors || output).trim().replaceAll(/\s*\n\s*/g, '; ')
+  throw new EnvironmentError(`${name}: ${argv.join(' ')} ended with ${exitCode}: ${reason}`)
+}
+
+/** Leaves out sockets on loopback addresses, such as that of the engine's name server: no client can reach them. */
+const listPorts = async (agent: Agent, networkPid: number): Promise<readonly number[]> => {
+  const sockets = await agent.runIn(networkPid, ['ss', '-Hltn'])
+  const ports = sockets.split('\n').flatMap((line) => {
+    const [, address = '', port] = /^LISTEN\s+\d+\s+\d+\s+(\S+):(\d+)\s/.exec(line) ?? []
+    return port === undefined || /^(127\.|\[::1\]|\[::ffff:127\.)/.test(address) ? [] : [+port]
+  })
+  return [...new Set(ports)].toSorted((a, b) => a - b)
+}

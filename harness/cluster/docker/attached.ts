@@ -1,0 +1,264 @@
+/**
+ * Makes a cluster of containers that another program has started, such as Testcontainers. schism creates only its
+ * agent. The containers never get its labels, so no clean-up can remove them.
+ *
+ * They have no holder (`node.ts`): a restart gives them a new network namespace, and their owner may remove them at any
+ * time. So `refresh` must precede each use.
+ */
+import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
+import { UsageError } from '../../errors.ts'
+import type { ClusterNode } from '../../plugin/members.ts'
+import { oneAtATime, succeeds } from '../../promises.ts'
+import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
+import { containerAccess, execute } from './access.ts'
+import { type Agent, startAgent } from './agent.ts'
+import { findObstacle, type Inspected, listNetworks, type PlannedFault } from './attached-limits.ts'
+import { nodeClocks } from './clocks/clocks.ts'
+import { agentStorage } from './disks/storage.ts'
+import { removeLeftovers, removeRun } from './docker.ts'
+import { agentPackages } from './dockerfile.ts'
+import { attempt, describeEngine, type Engine, openEngine } from './engine.ts'
+import { ExitWatcher } from './exits.ts'
+import { ensureBuilt } from './images.ts'
+import { labelsOfRun } from './labels.ts'
+import { saveLogs } from './logs.ts'
+import { nodeNetwork } from './network.ts'
+import { containerName, type DockerNode } from './node.ts'
+import { nodeProcesses } from './processes.ts'
+import { awaitReady } from './ready.ts'
+import { nodeResources } from './resources.ts'
+import type { Addresses } from './subnet.ts'
+import { refuseRemote } from './support.ts'
+import { nodeTraffic } from './traffic/traffic.ts'
+
+export interface AttachRequest extends Pick<ClusterRequest, 'runId' | 'progress' | 'signal'> {
+  /** Node name → ID or name of a container. */
+  readonly containers: Readonly<Record<string, string>>
+}
+
+export interface AttachedCluster {
+  /** Its `down` removes only the agent. */
+  readonly running: RunningCluster
+  /** Learns which containers have been restarted or removed. */
+  refresh(): Promise<void>
+  /** Why a fault cannot be injected now; undefined if it can. */
+  findObstacle(fault: PlannedFault, active: readonly PlannedFault[]): string | undefined
+}
+
+/** @throws UsageError if a container does not run; EnvironmentError without an engine */
+export const attachCluster = async (request: AttachRequest): Promise<AttachedCluster> => {
+  const { runId } = request
+  const engine = openEngine()
+  refuseRemote(await describeEngine(engine))
+  const containers = await inspectAll(engine, request.containers)
+  await removeLeftovers(engine, request)
+  const image = await ensureBuilt(engine, 'agent', { packages: agentPackages }, request)
+  const labels = labelsOfRun(runId)
+  const name = containerName(runId, 'agent')
+  const storage = agentStorage('plain', new Map(), labels)
+  try {
+    const agent = await startAgent(engine, { name, image: image.name, labels, storage })
+    return new Attached(engine, agent, containers, request)
+  } catch (error) {
+    await succeeds(removeRun(engine, runId))
+    throw error
+  }
+}
+
+const inspect = (engine: Engine, name: string, id: string) =>
+  attempt(`inspect ${name}`, () => engine.getContainer(id).inspect(), [404])
+
+const inspectAll = async (engine: Engine, ids: AttachRequest['containers']) => {
+  const found: Inspected[] = []
+  for (const [name, id] of Object.entries(ids)) {
+    const info = await inspect(engine, name, id)
+    if (info === undefined) throw new UsageError(`${name}: the engine has no container ${id}`)
+    if (info.State.Status !== 'running')
+      throw new UsageError(`${name}: the container is ${info.State.Status}; expected a running one`)
+    const twin = found.find((other) => other.info.Id === info.Id)
+    if (twin !== undefined) throw new UsageError(`${name}: the same container as ${twin.name}`)
+    found.push({ name, info })
+  }
+  return found
+}
+
+class Attached implements AttachedCluster {
+  readonly running: RunningCluster
+  /** The capabilities share this list and its entries, so both are changed in place. */
+  private readonly nodes: DockerNode[]
+  private readonly exits = new ExitWatcher()
+  private readonly inTurn = oneAtATime()
+  private links: ReturnType<typeof linksOf>
+  private limits: ReturnType<typeof limitsOf>
+  /** Node → the exposed ports on which it has listened. It is ready when it does so again. */
+  private readonly ports = new Map<string, ReadonlySet<number>>()
+
+  constructor(
+    private readonly engine: Engine,
+    private readonly agent: Agent,
+    private containers: readonly Inspected[],
+    private readonly request: AttachRequest,
+  ) {
+    this.nodes = containers.map((container) => nodeOf(engine, container))
+    this.links = linksOf(agent, containers)
+    this.limits = limitsOf(engine, agent, this.nodes, request)
+    this.running = this.describe()
+  }
+
+  findObstacle(fault: PlannedFault, active: readonly PlannedFault[]): string | undefined {
+    const gone = Object.keys(this.request.containers).find(
+      (name) => !this.nodes.some((node) => node.name === name),
+    )
+    return gone ? `${gone} has been removed` : findObstacle(fault, active, this.containers)
+  }
+
+  refresh(): Promise<void> {
+    return this.inTurn(async () => {
+      const { engine, agent, nodes, containers: before } = this
+      const found = await Promise.all(
+        before.map(async ({ name, info: { Id } }) => {
+          const info = await inspect(engine, name, Id)
+          return info === undefined ? [] : [{ name, info }]
+        }),
+      )
+      const now = found.flat()
+      this.containers = now
+      const kept = now.map((one) => Object.assign(findNode(nodes, one.name), nodeOf(engine, one)))
+      nodes.splice(0, nodes.length, ...kept)
+      // The kernel gives the process ID of a container that has ended to another process, whose network is not ours.
+      if (listPids(now) !== listPids(before)) this.links = linksOf(agent, now)
+      if (now.length === before.length) return
+      this.limits.clocks.close()
+      this.limits = limitsOf(engine, agent, nodes, this.request)
+    })
+  }
+
+  private describe(): RunningCluster {
+    const { engine, agent, nodes, exits } = this
+    const attached = this
+    const processes = nodeProcesses(engine, agent, nodes, exits)
+    const members = nodes.map(memberOf)
+    const access = containerAccess({ hosts: [{ engine, agent }], nodes, members })
+    const list = async () => {
+      await this.refresh()
+      const found = await access.list()
+      for (const { name, ports } of found) this.rememberPorts(name, ports)
+      return found
+    }
+    const ask = async (): Promise<void> => {
+      for (const { name, ports } of await list()) {
+        const closed = [...this.ports.get(name)!].find((port) => !ports.includes(port))
+        if (closed !== undefined) throw new Error(`${name} does not listen on port ${closed}`)
+        const { state } = await processes.state(name)
+        if (state !== 'running') throw new Error(`${name} is ${state}`)
+      }
+    }
+    return {
+      get nodes() {
+        return nodes.map(memberOf)
+      },
+      get network() {
+        return attached.links.network
+      },
+      get traffic() {
+        return attached.links.traffic
+      },
+      get clocks() {
+        return attached.limits.clocks
+      },
+      get resources() {
+        return attached.limits.resources
+      },
+      processes,
+      facts: {},
+      access: { ...access, list },
+      uptimeMs: monotonicMs,
+      sleep: (ms, signal) => sleep(realClock(), milliseconds(ms), signal),
+      exec: async (name, argv) => execute(findNode(nodes, name), argv),
+      primaries: async () => [],
+      awaitReady: (deadlineMs, signal) =>
+        awaitReady({ systemName: 'the cluster', nodes, deadlineMs, signal, ask }),
+      watchNodes: (observe) => exits.begin(nodes, observe),
+      saveLogs: (folder) => saveLogs(nodes, folder),
+      down: async () => {
+        this.limits.clocks.close()
+        agent.close()
+        await removeRun(engine, this.request.runId)
+      },
+    }
+  }
+
+  /** Other ports may be random, and differ after a restart. */
+  private rememberPorts(name: string, listening: readonly number[]): void {
+    const { ExposedPorts = {} } = findNode(this.containers, name).info.Config
+    const exposed = listening.filter((port) => `${port}/tcp` in ExposedPorts)
+    this.ports.set(name, new Set([...(this.ports.get(name) ?? []), ...exposed]))
+  }
+}
+
+const listPids = (containers: readonly Inspected[]): string =>
+  containers.map(({ info }) => info.State.Pid).join()
+
+/** A container's addresses, and those of this machine in its network. */
+const findAddresses = ({ info }: Inspected): { own: Addresses; host: Addresses } | undefined => {
+  const network = info.NetworkSettings.Networks[listNetworks(info)[0] ?? '']
+  if (network === undefined) return undefined
+  const addresses = (ipv4: string, ipv6: string) => ({ ipv4, ipv6: ipv6 || undefined })
+  return {
+    own: addresses(network.IPAddress, network.GlobalIPv6Address),
+    host: addresses(network.Gateway, network.IPv6Gateway),
+  }
+}
+
+const LOOPBACK: Addresses = { ipv4: '127.0.0.1', ipv6: undefined }
+
+const nodeOf = (engine: Engine, container: Inspected): DockerNode => {
+  const { name, info } = container
+  return {
+    name,
+    engine,
+    container: info.Id,
+    containerId: info.Id,
+    earlier: [],
+    addresses: findAddresses(container)?.own ?? LOOPBACK,
+    networkPid: info.State.Pid,
+    // Without a data folder, nothing can delete or damage its files.
+    dataFolder: undefined,
+    // dockerode's types lack this field.
+    stopSignal: (info.Config as { StopSignal?: string }).StopSignal ?? 'SIGTERM',
+    isSupervised: undefined,
+    device: undefined,
+    helperImage: '',
+    labels: {},
+  }
+}
+
+const memberOf = ({ name, addresses: { ipv4: host } }: DockerNode): ClusterNode => ({
+  name,
+  role: 'server',
+  serves: true,
+  address: host,
+  endpoint: (port) => ({ host, port }),
+})
+
+/** Only containers with an address of their own: another one may be in the network namespace of this machine. */
+const linksOf = (agent: Agent, containers: readonly Inspected[]) => {
+  const places = containers.flatMap((container) => {
+    const { name, info } = container
+    const found = findAddresses(container)
+    if (found === undefined || info.State.Pid <= 0) return []
+    return [{ name, pid: info.State.Pid, addresses: found.own, host: found.host }]
+  })
+  const ends = { members: places, host: places[0]?.host ?? LOOPBACK }
+  return { network: nodeNetwork(() => agent, ends), traffic: nodeTraffic(() => agent, ends) }
+}
+
+const limitsOf = (
+  engine: Engine,
+  agent: Agent,
+  nodes: readonly DockerNode[],
+  { progress }: AttachRequest,
+) => ({
+  clocks: nodeClocks({ agent, nodes, ask: async () => undefined, warn: progress }),
+  resources: nodeResources(engine, agent, nodes),
+})

@@ -1,0 +1,105 @@
+/** The user's end of the process that owns a cluster. It keeps the user's process alive only while a call is under way. */
+import { type ChildProcess, fork } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import type { Reason } from '../../../results/outcome.ts'
+import { EnvironmentError, FaultWithoutEffect, NotReady, UsageError } from '../../errors.ts'
+import type { FromOwner, Operations } from './messages.ts'
+import type { AttachOptions } from './types.ts'
+
+type Answer = { readonly value: unknown } | { readonly failure: Reason }
+
+export class Connection {
+  private readonly child: ChildProcess
+  private readonly waiting = new Map<number, (answer: Answer) => void>()
+  private readonly signal: AbortSignal | undefined
+  private lastId = 0
+  /** Why the owner can no longer answer. */
+  private end: Reason | undefined
+  private stopping: Promise<void> | undefined
+
+  constructor({ signal, onProgress }: AttachOptions) {
+    signal?.throwIfAborted()
+    this.signal = signal
+    this.child = fork(fileURLToPath(new URL('./owner-main.js', import.meta.url)), {
+      // In its own process group it survives Ctrl-C, and a test runner that kills the group of its worker.
+      detached: true,
+      execArgv: [],
+      // With an inherited pipe, whoever reads the test's output would wait for the clean-up too.
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+    })
+    this.child.on('message', (message: FromOwner) => {
+      if ('line' in message) onProgress?.(message.line)
+      else if ('crash' in message) this.end ??= message.crash
+      else this.waiting.get(message.id)?.(message)
+    })
+    this.child.on('close', (code, killer) => this.noteEnd(killer ?? `exit code ${code}`))
+    this.child.on('error', (error) => this.noteEnd(error.message))
+    signal?.addEventListener('abort', this.abort)
+  }
+
+  get isStopped(): boolean {
+    return this.stopping !== undefined
+  }
+
+  async call<K extends Exclude<keyof Operations, 'stop'>>(
+    operation: K,
+    ...args: Parameters<Operations[K]>
+  ): Promise<Awaited<ReturnType<Operations[K]>>> {
+    const answer = this.isStopped ? undefined : await this.ask(operation, args)
+    if (answer === undefined || this.isStopped) {
+      // The caller may end the process next, and expects the containers to be gone by then.
+      await this.stopping?.catch(() => {})
+      this.signal?.throwIfAborted()
+      throw new UsageError(`${operation}: the cluster has been stopped`)
+    }
+    if ('failure' in answer) throw toError(answer.failure)
+    return answer.value as Awaited<ReturnType<Operations[K]>>
+  }
+
+  stop(): Promise<void> {
+    this.signal?.removeEventListener('abort', this.abort)
+    this.stopping ??= this.ask('stop', []).then((answer) => {
+      if ('failure' in answer) throw toError(answer.failure)
+    })
+    return this.stopping
+  }
+
+  /** A failure is reported by the user's own `stop`. */
+  private readonly abort = (): void => void this.stop().catch(() => {})
+
+  private async ask(operation: keyof Operations, args: readonly unknown[]): Promise<Answer> {
+    if (this.end !== undefined) return { failure: this.end }
+    const id = ++this.lastId
+    try {
+      return await new Promise<Answer>((resolve) => {
+        this.waiting.set(id, resolve)
+        this.updateReferences()
+        // If the channel has closed, the event `close` gives the reason.
+        this.child.send({ id, operation, args }, () => {})
+      })
+    } finally {
+      this.waiting.delete(id)
+      this.updateReferences()
+    }
+  }
+
+  private updateReferences(): void {
+    const verb = this.waiting.size > 0 ? 'ref' : 'unref'
+    this.child[verb]()
+    this.child.channel?.[verb]()
+  }
+
+  private noteEnd(cause: string): void {
+    const message = `the process that owns the cluster ended (${cause}); "schism clean" removes what it left`
+    this.end ??= { code: 'infrastructure', message }
+    for (const resolve of this.waiting.values()) resolve({ failure: this.end })
+  }
+}
+
+const toError = ({ code, message }: Reason): Error => {
+  if (code === 'usage' || code === 'malformed-input') return new UsageError(message)
+  if (code === 'fault-failed') return new FaultWithoutEffect(message)
+  if (code === 'not-ready') return new NotReady(message)
+  if (code === 'bug') return new Error(message)
+  return new EnvironmentError(message, code === 'fault-not-healed' ? code : undefined)
+}

@@ -1,0 +1,259 @@
+/** The plans of the built-in faults. Generated: `npx tsx scripts/docs.ts` */
+import type { Links, Targets } from './targets.ts'
+
+/** The name of each fault, and its settings. `docs/faults.md` explains them. */
+export interface FaultPlans {
+  /** Limits the bandwidth between nodes. */
+  readonly bandwidth: {
+    readonly links: Links
+    readonly kbitS: number
+  }
+  /** Flips bits in data files. */
+  readonly bitflip: {
+    readonly targets: Targets
+    readonly glob?: string
+    readonly seed: number
+    readonly killFirst?: true
+    readonly force?: true
+    readonly flips: number
+  }
+  /** Makes clocks run too fast or too slow. */
+  readonly 'clock-drift': {
+    readonly targets: Targets
+    readonly monotonic?: true
+    readonly process?: string
+    readonly ppm: number
+  }
+  /** Sets clocks forward or back, by milliseconds to days. */
+  readonly 'clock-jump': {
+    readonly targets: Targets
+    readonly monotonic?: true
+    readonly process?: string
+    readonly ms: number
+  }
+  /** Makes clocks jump back and forth between the right time and a wrong one. */
+  readonly 'clock-strobe': {
+    readonly targets: Targets
+    readonly monotonic?: true
+    readonly process?: string
+    readonly ms: number
+    readonly periodMs: number
+  }
+  /** Overwrites parts of data files with other parts of the same file. */
+  readonly 'copy-chunk': {
+    readonly targets: Targets
+    readonly glob?: string
+    readonly seed: number
+    readonly killFirst?: true
+    readonly force?: true
+    readonly chunks: number
+    readonly bytes: number
+  }
+  /** Corrupts network packets (one wrong bit). */
+  readonly corrupt: {
+    readonly links: Links
+    readonly percent: number
+  }
+  /** Limits the CPU time of nodes. */
+  readonly cpu:
+    | {
+        readonly targets: Targets
+        readonly cores: number
+      }
+    | {
+        readonly targets: Targets
+        readonly share: number
+      }
+  /** Kills and restarts nodes repeatedly. */
+  readonly 'crash-loop': {
+    readonly targets: Targets
+    readonly periodMs: number
+  }
+  /** Makes every disk access fail with an I/O error (EIO). */
+  readonly 'disk-error': {
+    readonly targets: Targets
+  }
+  /** Fills the disks of nodes (ENOSPC). */
+  readonly 'disk-full': {
+    readonly targets: Targets
+  }
+  /** Limits the disk throughput of nodes. */
+  readonly 'disk-slow': {
+    readonly targets: Targets
+    readonly bytesPerSecond: number
+  }
+  /** Makes disk writes hang for a while. */
+  readonly 'disk-stall': {
+    readonly targets: Targets
+  }
+  /** Takes nodes back to the version before, one after the other or all at once. */
+  readonly downgrade: {
+    readonly order: 'rolling' | 'together'
+    readonly nodes: 'all' | number
+  }
+  /** Duplicates network packets. */
+  readonly duplicate: {
+    readonly links: Links
+    readonly percent: number
+  }
+  /** Limits the number of open files. */
+  readonly fds: {
+    readonly targets: Targets
+    readonly spare: number
+  }
+  /** Adds nodes to the running cluster, then removes them. */
+  readonly grow: {
+    readonly count: number
+    readonly force?: true
+  }
+  /** Kills processes (SIGKILL) and restarts them with their data. */
+  readonly kill: {
+    readonly targets: Targets
+  }
+  /** Simulates a power failure: kills nodes and discards data that was not synced to disk. */
+  readonly 'lose-unsynced': {
+    readonly targets: Targets
+  }
+  /** Drops network packets, single ones or in bursts. */
+  readonly loss: {
+    readonly links: Links
+    readonly percent: number
+    readonly burst?: number
+  }
+  /** Limits the memory of nodes, or makes the kernel kill them (OOM). */
+  readonly memory:
+    | {
+        readonly kind: 'limit'
+        readonly targets: Targets
+        readonly spareMb: number
+      }
+    | {
+        readonly kind: 'pressure'
+        readonly targets: Targets
+        readonly spareMb: number
+      }
+    | {
+        readonly kind: 'oom'
+        readonly targets: Targets
+      }
+  /** Partitions the network: isolates nodes, splits the cluster, cuts single or one-way links. */
+  readonly partition:
+    | {
+        readonly shape: 'isolate'
+        readonly targets: Targets
+        readonly hold?: true
+      }
+    | {
+        readonly shape: 'apart'
+        readonly targets: Targets
+      }
+    | {
+        readonly shape: 'deaf' | 'mute'
+        readonly targets: Targets
+      }
+    | {
+        readonly shape: 'halves'
+        readonly left: readonly string[]
+        readonly right: readonly string[]
+      }
+    | {
+        readonly shape: 'random-halves' | 'minority-third'
+      }
+    | {
+        readonly shape: 'bridge'
+        readonly left: readonly string[]
+        readonly middle: string
+        readonly right: readonly string[]
+      }
+    | {
+        readonly shape: 'majorities-ring'
+        readonly order: readonly string[]
+      }
+    | {
+        readonly shape: 'clients'
+        readonly targets: Targets
+      }
+    | {
+        readonly shape: 'link'
+        readonly from: string
+        readonly to: string
+        readonly way?: 'one' | 'both'
+      }
+  /** Pauses processes, then resumes them. */
+  readonly pause: {
+    readonly targets: Targets
+    readonly process?: string
+  }
+  /** Reorders network packets. */
+  readonly reorder: {
+    readonly links: Links
+    readonly percent: number
+    readonly gapMs: number
+  }
+  /** Replaces nodes with new, empty ones. */
+  readonly replace: {
+    readonly targets: Targets
+    readonly force?: true
+  }
+  /** Resets TCP connections. */
+  readonly reset: {
+    readonly links: Links
+  }
+  /** Restarts nodes one after the other, or all at once. */
+  readonly restart: {
+    readonly targets: Targets
+    readonly order: 'rolling' | 'together'
+    readonly by: 'stop' | 'kill'
+  }
+  /** Requests conflicting membership changes from several nodes at the same time. */
+  readonly 'rival-changes': {
+    readonly changes: readonly {
+      readonly via: readonly string[]
+      readonly remove: string
+    }[]
+    readonly periodMs: number
+  }
+  /** Removes nodes from the running cluster, then adds them again. */
+  readonly shrink: {
+    readonly targets: Targets
+    readonly force?: true
+  }
+  /** Delays network packets, with jitter. */
+  readonly slow: {
+    readonly links: Links
+    readonly ms: number
+    readonly jitterMs: number
+    readonly distribution: 'uniform' | 'normal' | 'pareto'
+  }
+  /** Restores the data of nodes from an older snapshot. */
+  readonly 'snapshot-restore': {
+    readonly targets: Targets
+    readonly ageMs: number
+    readonly force?: true
+  }
+  /** Stops processes gracefully (SIGTERM) and restarts them. */
+  readonly stop: {
+    readonly targets: Targets
+    readonly graceMs: number
+  }
+  /** Truncates data files. */
+  readonly truncate: {
+    readonly targets: Targets
+    readonly glob?: string
+    readonly seed: number
+    readonly killFirst?: true
+    readonly force?: true
+    readonly files: number
+    readonly bytes: number
+  }
+  /** Upgrades nodes to the next version, one after the other or all at once. */
+  readonly upgrade: {
+    readonly order: 'rolling' | 'together'
+    readonly nodes: 'all' | number
+  }
+  /** Kills nodes and deletes their data. */
+  readonly wipe: {
+    readonly targets: Targets
+    readonly force?: true
+  }
+}

@@ -1,0 +1,114 @@
+/** Injects and heals faults when a user's code says so. The performer of scheduled faults does the work. */
+import type { Json } from '../../../checkers/shared/fault-events.ts'
+import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { find } from '../../catalog.ts'
+import { realClock } from '../../clock.ts'
+import type { PlannedFault } from '../../cluster/docker/attached-limits.ts'
+import { EnvironmentError, FaultWithoutEffect, messageOf, UsageError } from '../../errors.ts'
+import type { Fault } from '../../plugin/fault.ts'
+import { succeeds } from '../../promises.ts'
+import { random } from '../../random.ts'
+import { Recorder } from '../../recorder.ts'
+import { checkPlan } from '../../schedule/check.ts'
+import { type ActiveEpisode, healAll, Performer } from '../../schedule/performer.ts'
+import type { Injected } from './messages.ts'
+import type { OpenCluster } from './open.ts'
+import type { HealEvidence } from './types.ts'
+
+const ignore = (): void => {}
+
+export class ManualFaults {
+  private readonly clock = realClock('without polling')
+  /** Grows with each injection. */
+  private readonly episodes: PlannedEpisode[] = []
+  private readonly injected = new Map<number, ActiveEpisode>()
+  /** By name, from the first step of the injection to the last of the heal. */
+  private readonly active = new Map<string, PlannedFault>()
+  /** Also faults whose heal has failed. */
+  private readonly unhealed = new Map<string, Fault>()
+  private readonly performer: Performer
+
+  constructor(private readonly cluster: OpenCluster) {
+    const { clock, episodes } = this
+    const log = { append: ignore, flush: ignore, close: ignore }
+    this.performer = new Performer({
+      schedule: { episodes },
+      faults: cluster.faults,
+      cluster: cluster.running,
+      clock,
+      // There is no history: the user's code gets each result.
+      recorder: new Recorder({ clock, log, onEvent: ignore, onWriteError: ignore }),
+      random: random(cluster.seed).fork('nemesis'),
+    })
+  }
+
+  async inject(name: string, given: Json): Promise<Injected> {
+    const { cluster, active } = this
+    const fault = find('fault', cluster.faults, name)
+    const plan = checkPlan(name, { fault: name, plan: given }, cluster)
+    const needs = [...fault.needs, ...(fault.needsFor?.(plan) ?? [])]
+    const planned = { ...fault, name, needs }
+    await cluster.refresh()
+    // A heal undoes all effects of its fault, so it would end the other injection too.
+    const obstacle = active.has(name)
+      ? 'it is already active; heal it first, or name all targets in one plan'
+      : cluster.findObstacle(planned, [...active.values()])
+    if (obstacle !== undefined) throw new UsageError(`cannot inject ${name}: ${obstacle}`)
+    active.set(name, planned)
+    try {
+      await cluster.running.access!.requireAbilities(name, needs)
+    } catch (error) {
+      active.delete(name)
+      throw error
+    }
+    this.unhealed.set(name, fault)
+    return this.perform(name, plan)
+  }
+
+  private async perform(fault: string, plan: Json): Promise<Injected> {
+    const number = this.episodes.push({ fault, plan, for: 0 }) - 1
+    const episode = await this.performer.inject(number)
+    this.injected.set(number, episode)
+    const { evidence, injection } = episode
+    if (evidence.held && !evidence.changesNothing)
+      return { episode: number, targets: injection!.targets, evidence }
+    // A failed injection may have partial effects.
+    const rest = await this.heal(number).then(
+      () => '',
+      (error: unknown) => `; ${messageOf(error)}`,
+    )
+    throw new FaultWithoutEffect(`fault ${fault} had no effect: ${evidence.summary}${rest}`)
+  }
+
+  async heal(number: number): Promise<HealEvidence> {
+    const { performer, active } = this
+    const episode = this.injected.get(number)!
+    const { fault } = this.episodes[number]!
+    try {
+      await this.cluster.refresh()
+      const warning = await performer.findRemark(episode)
+      // The user's code waits for this heal, so no other fault may end before it.
+      const evidence = await performer.heal(episode, false)
+      this.unhealed.delete(fault)
+      return { ...evidence, ...(warning && { warning }) }
+    } catch (error) {
+      const others = [...active.keys()].filter((name) => name !== fault)
+      if (others.length === 0 || !(error instanceof EnvironmentError)) throw error
+      const hint = `other faults may prevent that: ${others.join(', ')}`
+      throw new EnvironmentError(`${error.message}; ${hint}`, error.kind)
+    } finally {
+      active.delete(fault)
+    }
+  }
+
+  /** Heals what is left, without evidence: the containers' owner may have stopped some of them. */
+  async healRest(): Promise<void> {
+    if (this.unhealed.size === 0) return
+    const heal = async (): Promise<void> => {
+      await this.cluster.refresh()
+      await healAll(this.unhealed, this.cluster.running, this.clock)
+    }
+    // The owner may remove a container just now, as Testcontainers does when the test process has died.
+    if (!(await succeeds(heal()))) await heal()
+  }
+}

@@ -1,0 +1,40 @@
+/** The messages between a user's process and the process that owns its cluster (`owner-main.ts`). */
+import type { Evidence, Exit, Json } from '../../../checkers/shared/fault-events.ts'
+import type { Reason } from '../../../results/outcome.ts'
+import type { ContainerAddress } from '../../cluster/cluster.ts'
+import type { HealEvidence } from './types.ts'
+
+export interface Injected {
+  /** Names this injection in a later `heal`. */
+  readonly episode: number
+  readonly targets: readonly string[]
+  readonly evidence: Evidence
+}
+
+export interface Operations {
+  /** `source` and `options` are as the user gave them, and not yet checked. */
+  start(source: unknown, options: unknown): Promise<void>
+  attach(containers: unknown, options: unknown): Promise<void>
+  list(): Promise<readonly ContainerAddress[]>
+  primaries(): Promise<readonly string[]>
+  inject(fault: string, plan: Json): Promise<Injected>
+  heal(episode: number): Promise<HealEvidence>
+  ready(timeoutMs: number | undefined): Promise<void>
+  logs(node: string, lines: number): Promise<string>
+  exec(node: string, argv: readonly string[]): Promise<string>
+  exits(): Promise<readonly Exit[]>
+  stop(): Promise<void>
+}
+
+export interface ToOwner {
+  readonly id: number
+  readonly operation: keyof Operations
+  readonly args: readonly unknown[]
+}
+
+export type FromOwner =
+  | { readonly line: string }
+  | { readonly id: number; readonly value: unknown }
+  | { readonly id: number; readonly failure: Reason }
+  /** An uncaught error. The owner has stopped the cluster. */
+  | { readonly crash: Reason }

@@ -1,0 +1,151 @@
+/** Checks what a user asks for, and starts or attaches the cluster with the code that runs use. */
+import { randomBytes } from 'node:crypto'
+import { z } from 'zod'
+import { defined } from '../../../results/defined.ts'
+import { composeSystem, type UserSystem } from '../../../results/user-system.ts'
+import { find, loadPlugIns } from '../../catalog.ts'
+import type { ClusterRequest, RunningCluster } from '../../cluster/cluster.ts'
+import { type AttachedCluster, attachCluster } from '../../cluster/docker/attached.ts'
+import { storageFor } from '../../cluster/docker/disks/storage.ts'
+import { dockerCluster } from '../../cluster/docker/docker.ts'
+import { UsageError } from '../../errors.ts'
+import { parseOptions } from '../../options.ts'
+import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import { CLIENTS } from '../../plugin/capabilities/traffic.ts'
+import type { Fault } from '../../plugin/fault.ts'
+import type { Topology } from '../../plugin/topology.ts'
+import { chooseSize } from '../../run/plan.ts'
+import { READY_MS } from '../../run/test-run.ts'
+import { formatFirstIssue } from '../../schedule/check.ts'
+import { topologyOf } from '../../schedule/topology.ts'
+import { loadSystem } from '../../user-systems/resolve.ts'
+
+/** A cluster that runs, but may not be ready yet. */
+export interface OpenCluster extends AttachedCluster {
+  readonly topology: Topology
+  readonly faults: ReadonlyMap<string, Fault>
+  readonly seed: number
+  readonly readyMs: number
+  /** Whether its containers stay when it is stopped. */
+  readonly isAttached: boolean
+}
+
+export type Context = Pick<ClusterRequest, 'progress' | 'signal'>
+
+/** Longer timeouts overflow Node's timers. */
+export const timeout = z.int().min(1).max(2_000_000_000)
+
+const attachOptions = z.strictObject({ seed: z.int().min(0).default(0) })
+
+const clusterOptions = attachOptions.extend({
+  nodes: z.int().optional(),
+  version: z.string().optional(),
+  options: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).default({}),
+  faults: z.array(z.string()).default([]),
+  readyTimeoutMs: timeout.optional(),
+})
+
+const composeSource = composeSystem.partial({ services: true, client: true })
+
+/** @throws UsageError that begins with the place */
+export const parse = <T>(place: string, schema: z.ZodType<T>, value: unknown): T => {
+  const parsed = schema.safeParse(value)
+  if (parsed.success) return parsed.data
+  throw new UsageError(`${place}: ${formatFirstIssue(parsed.error)}`)
+}
+
+const parseSource = (source: unknown): UserSystem => {
+  if (typeof source === 'string') return source
+  return {
+    services: ['*'],
+    client: 'tcp',
+    ...defined(parse('startCluster', composeSource, source)),
+  } as UserSystem
+}
+
+const makeId = (name: string): string =>
+  `${name.replaceAll(/[^\w-]/g, '-')}-${randomBytes(4).toString('hex')}`
+
+export const startOwn = async (
+  source: unknown,
+  options: unknown,
+  context: Context,
+): Promise<OpenCluster> => {
+  const asked = parse('startCluster', clusterOptions, options)
+  const { version } = asked
+  const userSystem = parseSource(source)
+  const { spec, system, catalog, remarks } = await loadSystem({ system: '', userSystem })
+  for (const line of remarks) context.progress(line)
+  const nodes = chooseSize({ ...spec, ...defined({ nodes: asked.nodes }) }, system, 'nodes')
+  const topology = topologyOf(system, nodes, version)
+  const texts = Object.entries(asked.options).map(([name, value]) => [name, String(value)])
+  const needs = asked.faults.map(
+    (name) => [name, find('fault', catalog.faults, name).needs] as const,
+  )
+  const running: RunningCluster = await dockerCluster.up({
+    ...context,
+    runId: makeId(spec.system),
+    systemName: spec.system,
+    system,
+    nodes,
+    options: parseOptions(system.options, Object.fromEntries(texts), 'option'),
+    needs: Object.fromEntries(needs),
+    ...defined({ version }),
+  })
+  const prepared = needs.flatMap(([, abilities]) => abilities)
+  return {
+    running,
+    topology,
+    faults: catalog.faults,
+    seed: asked.seed,
+    readyMs: asked.readyTimeoutMs ?? system.readyMs ?? READY_MS,
+    isAttached: false,
+    refresh: async () => {},
+    findObstacle: (fault) =>
+      isPrepared(fault.needs, prepared)
+        ? undefined
+        : `the cluster must be prepared for it: add faults: ['${fault.name}'] to the options of startCluster`,
+  }
+}
+
+/** Disks, spare nodes and the images of other versions cannot be added to a running cluster. */
+const isPrepared = (needs: readonly Ability[], prepared: readonly Ability[]): boolean =>
+  storageFor({ needs, prepared }) === storageFor({ prepared }) &&
+  needs.every((need) => (need !== 'spare' && need !== 'versions') || prepared.includes(need))
+
+const containerIds = z
+  .record(
+    z.string(),
+    z
+      .string('expected the ID of a container, or an object with getId()')
+      .regex(/^\/?\w[\w.-]*$/, 'expected the ID or name of a container'),
+    'expected containers by name, such as { redis: container }',
+  )
+  .refine((ids) => Object.keys(ids).length > 0, 'expected at least one container')
+
+export const attachOthers = async (
+  given: unknown,
+  options: unknown,
+  context: Context,
+): Promise<OpenCluster> => {
+  const { seed } = parse('attachContainers', attachOptions, options)
+  const containers = parse('attachContainers', containerIds, given)
+  // Names become part of network rules.
+  const wrong = Object.keys(containers).find((name) => name === CLIENTS || !/^[\w.-]+$/.test(name))
+  if (wrong !== undefined)
+    throw new UsageError(
+      `attachContainers: ${JSON.stringify(wrong)}: expected a name of letters, digits, - and _, other than "${CLIENTS}"`,
+    )
+  const faults = await loadPlugIns('faults')
+  const attached = await attachCluster({ ...context, runId: makeId('attached'), containers })
+  return {
+    running: attached.running,
+    topology: { members: attached.running.nodes, hasPrimaries: false },
+    faults,
+    seed,
+    readyMs: READY_MS,
+    isAttached: true,
+    refresh: () => attached.refresh(),
+    findObstacle: (fault, active) => attached.findObstacle(fault, active),
+  }
+}

@@ -1,0 +1,117 @@
+/** What the process that owns a cluster does for the user's process. */
+import { z } from 'zod'
+import type { Exit, Json } from '../../../checkers/shared/fault-events.ts'
+import { realClock, withDeadline } from '../../clock.ts'
+import type { NodeWatch } from '../../cluster/cluster.ts'
+import { Interrupted, UsageError } from '../../errors.ts'
+import { succeeds } from '../../promises.ts'
+import { ManualFaults } from './faults.ts'
+import type { Operations } from './messages.ts'
+import { attachOthers, type Context, type OpenCluster, parse, startOwn, timeout } from './open.ts'
+
+/** How long a fault that is under way may go on after its containers were removed, ms. */
+const LATE_FAULT_MS = 2000
+
+export class Owner implements Operations {
+  private readonly interrupt = new AbortController()
+  private readonly ended: Exit[] = []
+  /** The injections and heals that are under way. */
+  private readonly changes = new Set<Promise<unknown>>()
+  private opening: Promise<unknown> | undefined
+  private stopping: Promise<void> | undefined
+  private opened: { readonly cluster: OpenCluster; readonly faults: ManualFaults } | undefined
+  private watch: NodeWatch | undefined
+
+  constructor(private readonly progress: (line: string) => void) {}
+
+  start(source: unknown, options: unknown): Promise<void> {
+    return this.open((context) => startOwn(source, options, context))
+  }
+
+  attach(containers: unknown, options: unknown): Promise<void> {
+    return this.open((context) => attachOthers(containers, options, context))
+  }
+
+  list() {
+    return this.running.access!.list()
+  }
+
+  primaries() {
+    if (this.opened!.cluster.topology.hasPrimaries) return this.running.primaries()
+    throw new UsageError('primaries: this system does not report its leader')
+  }
+
+  inject(fault: string, plan: Json) {
+    return this.change((faults) => faults.inject(fault, plan))
+  }
+
+  heal(episode: number) {
+    return this.change((faults) => faults.heal(episode))
+  }
+
+  ready(timeoutMs?: number): Promise<void> {
+    const deadlineMs = parse('ready', timeout, timeoutMs ?? this.opened!.cluster.readyMs)
+    return this.running.awaitReady(deadlineMs, this.interrupt.signal)
+  }
+
+  async logs(node: string, lines: number): Promise<string> {
+    const found = await this.running.access!.readLog(node, parse('logs', z.int().min(1), lines))
+    return found.map((line) => `${line}\n`).join('')
+  }
+
+  exec(node: string, argv: readonly string[]): Promise<string> {
+    return this.running.access!.exec(node, parse('exec', z.array(z.string()).min(1), argv))
+  }
+
+  async exits(): Promise<readonly Exit[]> {
+    await this.opened!.cluster.refresh()
+    await this.watch?.flush?.()
+    return this.ended
+  }
+
+  stop(): Promise<void> {
+    this.stopping ??= this.tearDown()
+    return this.stopping
+  }
+
+  private get running() {
+    return this.opened!.cluster.running
+  }
+
+  private async open(make: (context: Context) => Promise<OpenCluster>): Promise<void> {
+    const { signal } = this.interrupt
+    signal.throwIfAborted()
+    this.opening = make({ progress: this.progress, signal }).then((cluster) => {
+      this.opened = { cluster, faults: new ManualFaults(cluster) }
+    })
+    await this.opening
+    await this.ready()
+    this.watch = this.running.watchNodes?.((seen) => seen.kind === 'exit' && this.ended.push(seen))
+  }
+
+  private change<T>(work: (faults: ManualFaults) => Promise<T>): Promise<T> {
+    this.interrupt.signal.throwIfAborted()
+    const change = work(this.opened!.faults).finally(() => this.changes.delete(change))
+    this.changes.add(change)
+    return change
+  }
+
+  private async tearDown(): Promise<void> {
+    this.interrupt.abort(new Interrupted())
+    await Promise.allSettled([this.opening])
+    if (this.opened === undefined) return
+    const { cluster, faults } = this.opened
+    const settle = () => Promise.allSettled(this.changes)
+    this.watch?.stop()
+    try {
+      if (cluster.isAttached) await settle().then(() => faults.healRest())
+      else if (this.changes.size > 0) {
+        // A fault may wait a minute for a leader. Without containers it fails sooner, but may still create a helper.
+        await succeeds(cluster.running.down())
+        await succeeds(withDeadline(realClock(), LATE_FAULT_MS, settle, () => new Interrupted()))
+      }
+    } finally {
+      await cluster.running.down()
+    }
+  }
+}

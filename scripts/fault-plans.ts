@@ -1,0 +1,61 @@
+/**
+ * Writes the TypeScript type of each fault's plan from its schema, for `schism/cluster`. The harness may not import
+ * faults, not even their types.
+ */
+import { z } from 'zod'
+import type { Catalog } from '../harness/catalog.ts'
+import { targets } from '../harness/schedule/targets.ts'
+import { links } from '../nemesis/shared/links.ts'
+
+type Schema = z.core.JSONSchema.JSONSchema
+
+const toJson = (schema: z.ZodType): Schema => {
+  const { $schema: _, ...json } = z.toJSONSchema(schema, { io: 'input' })
+  return json
+}
+
+/** Parts that many plans share. `targets.ts` beside the generated file has their types. */
+const named = new Map([
+  [JSON.stringify(toJson(targets)), 'Targets'],
+  [JSON.stringify(toJson(links)), 'Links'],
+])
+
+const quote = (value: unknown): string => (typeof value === 'string' ? `'${value}'` : String(value))
+
+/** @param indent that of the line on which the type begins */
+const formatType = (schema: Schema, indent: string): string => {
+  const name = named.get(JSON.stringify(schema))
+  if (name !== undefined) return name
+  const branches = schema.anyOf ?? schema.oneOf
+  if (branches?.some(({ type }) => type === 'object'))
+    return branches.map((one) => `\n${indent}  | ${formatType(one, `${indent}    `)}`).join('')
+  if (branches !== undefined) return branches.map((one) => formatType(one, indent)).join(' | ')
+  if ('const' in schema) return quote(schema.const)
+  if (schema.enum !== undefined) return schema.enum.map(quote).join(' | ')
+  if (schema.type === 'array') return `readonly ${formatType(schema.items as Schema, indent)}[]`
+  if (schema.type === 'integer') return 'number'
+  if (schema.type !== 'object') return String(schema.type)
+  const fields = Object.entries(schema.properties ?? {}).map(([key, field]) => {
+    const mark = schema.required?.includes(key) ? '' : '?'
+    return formatField(`${key}${mark}`, field as Schema, `${indent}  `)
+  })
+  return ['{', ...fields, `${indent}}`].join('\n')
+}
+
+const formatField = (key: string, schema: Schema, indent: string): string =>
+  `${indent}readonly ${key}: ${formatType(schema, indent)}`.replace(': \n', ':\n')
+
+export const typesOfPlans = ({ faults }: Catalog): string =>
+  [
+    '/** The plans of the built-in faults. Generated: `npx tsx scripts/docs.ts` */',
+    "import type { Links, Targets } from './targets.ts'",
+    '',
+    '/** The name of each fault, and its settings. `docs/faults.md` explains them. */',
+    'export interface FaultPlans {',
+    ...[...faults].flatMap(([name, { summary, schema }]) => [
+      `  /** ${summary[0]!.toUpperCase()}${summary.slice(1)}. */`,
+      formatField(name.includes('-') ? quote(name) : name, toJson(schema), '  '),
+    ]),
+    '}',
+    '',
+  ].join('\n')
