@@ -1,8 +1,8 @@
 /** Gives a user's own code the addresses, ports and logs of containers, and runs commands in them. */
 import { EnvironmentError } from '../../errors.ts'
 import type { Member } from '../../plugin/members.ts'
-import type { System } from '../../plugin/system.ts'
-import { type ContainerAccess, findNode } from '../cluster.ts'
+import { oneAtATime } from '../../promises.ts'
+import { type ClusterRequest, type ContainerAccess, findNode } from '../cluster.ts'
 import { refuseMissing } from './abilities.ts'
 import type { Agent } from './agent.ts'
 import { runCommand } from './channel.ts'
@@ -15,11 +15,15 @@ interface AccessParts {
   readonly nodes: readonly DockerNode[]
   /** The nodes that take faults. All others are helpers. */
   readonly members: readonly Member[]
-  readonly system?: System
+  /** Absent if schism has not started the containers. */
+  readonly request?: Pick<ClusterRequest, 'system' | 'needs'>
 }
 
 export const containerAccess = (parts: AccessParts): ContainerAccess => {
-  const { hosts, nodes, members, system } = parts
+  const { hosts, nodes, members } = parts
+  const { system, needs: prepared = {} } = parts.request ?? {}
+  const tried = new Set(Object.values(prepared).flat())
+  const inTurn = oneAtATime()
   const describe = async ({ name, engine, addresses, networkPid }: DockerNode) => {
     const member = members.find((one) => one.name === name)
     const { agent } = hosts.find((host) => host.engine === engine)!
@@ -40,10 +44,14 @@ export const containerAccess = (parts: AccessParts): ContainerAccess => {
       return (await Promise.all(logs)).flat().slice(-lines)
     },
     exec: async (name, argv) => execute(findNode(nodes, name), argv),
-    requireAbilities: async (fault, needs) => {
-      for (const { agent } of hosts)
-        await refuseMissing({ [fault]: needs }, { agent, ...(system && { system }) })
-    },
+    requireAbilities: (fault, needs) =>
+      inTurn(async () => {
+        // Some trials leave files in the agent's container, and would fail a second time.
+        const untried = needs.filter((need) => !tried.has(need))
+        for (const { agent } of hosts)
+          await refuseMissing({ [fault]: untried }, { agent, ...(system && { system }) })
+        for (const need of untried) tried.add(need)
+      }),
   }
 }
 

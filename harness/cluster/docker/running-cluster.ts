@@ -144,7 +144,7 @@ const accessOf = ({ hosts, helpers, peers, request }: Parts, nodes: readonly Doc
     hosts,
     nodes: [...nodes, ...helpers],
     members: peers.filter(({ name }) => nodes.some((node) => node.name === name)),
-    system: request.system,
+    request,
   })
 
 /** The two ways in which a run leaves its cluster. */

@@ -113,7 +113,7 @@ export interface TestCluster extends AsyncDisposable {
   logs(node: string, lines?: number): Promise<string>
   /** Runs a command in a node or helper, and returns its output. @throws EnvironmentError if its exit code is not 0 */
   exec(node: string, argv: readonly string[]): Promise<string>
-  /** The processes of nodes that have ended although no fault ended them, such as crashes. */
+  /** The processes of nodes that have ended without a signal from schism: crashes, also those that a fault has provoked. */
   exits(): Promise<Exit[]>
   /**
    * Removes all that schism has created. Attached containers are healed, and keep running. May be called again.

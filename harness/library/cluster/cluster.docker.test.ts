@@ -1,0 +1,185 @@
+/** `schism/cluster` as users get it: the built package, in a project of its own. */
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { execa } from 'execa'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { baseImage } from '../../cluster/docker/dockerfile.ts'
+import { openEngine } from '../../cluster/docker/engine.ts'
+import { labelOf } from '../../cluster/docker/labels.ts'
+import { readGuide } from '../../testing/guide.ts'
+import type { TestCluster } from './index.ts'
+
+const root = join(import.meta.dirname, '../../..')
+const folder = mkdtempSync(join(tmpdir(), 'schism-library-'))
+const engine = openEngine()
+
+const built = join(root, 'dist/packed/harness/library/cluster/index.js')
+const { attachContainers, startCluster, FaultWithoutEffect, NotReady, UsageError } = (await import(
+  built
+)) as typeof import('./index.ts')
+
+beforeAll(() => {
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
+  mkdirSync(join(folder, 'node_modules'))
+  symlinkSync(root, join(folder, 'node_modules/schism'))
+  symlinkSync(join(root, 'node_modules/ioredis'), join(folder, 'node_modules/ioredis'))
+})
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+const write = (name: string, text: string): string => {
+  writeFileSync(join(folder, name), text)
+  return join(folder, name)
+}
+
+/** Runs a file of the project. All that schism creates for it gets the job's label. */
+const run = (file: string, job: string, nodeOptions: readonly string[] = []) =>
+  execa('node', [...nodeOptions, file], {
+    cwd: folder,
+    env: { SCHISM_JOB: job },
+    reject: false,
+    all: true,
+  })
+
+const countCreated = async (job: string): Promise<number> => {
+  const filters = JSON.stringify({ label: [`${labelOf.job}=${job}`] })
+  const containers = await engine.listContainers({ all: true, filters })
+  const networks = await engine.listNetworks({ filters })
+  const { Volumes } = await engine.listVolumes({ filters })
+  return containers.length + networks.length + (Volumes ?? []).length
+}
+
+/** Listens after a moment, so that a test notices if nothing waits for that. */
+const server = [
+  'perl',
+  '-MIO::Socket',
+  '-e',
+  'syswrite STDOUT, "up\\n"; select undef, undef, undef, 0.3; ' +
+    'for (IO::Socket::INET->new(LocalPort => 8080, Listen => 9, ReuseAddr => 1)) { close accept(C, $_) && C until -e "/crash"; exit 3 }',
+]
+
+const composeFile = JSON.stringify({
+  services: {
+    web: {
+      image: baseImage,
+      command: server.map((word) => word.replaceAll('$', '$$$$')),
+      expose: [8080],
+      depends_on: ['db'],
+    },
+    db: { image: baseImage, command: ['sleep', 'infinity'] },
+  },
+})
+
+/** Whether this process gets a connection. */
+const connects = async (cluster: TestCluster, node: string): Promise<boolean> => {
+  const { host, port } = cluster.endpoint(node)
+  const connect = `exec 3<>/dev/tcp/${host}/${port}`
+  return !(await execa('timeout', ['1', 'bash', '-c', connect], { reject: false })).failed
+}
+
+test('the example of the docs shows the write that a failover of Redis loses', async () => {
+  const { file, text } = readGuide('library-clusters.md')[0]!.steps[0]!
+  expect(text.trim().split('\n').length).toBeLessThanOrEqual(30)
+  const job = `example-${process.pid}`
+  const result = await run(write(file!, text), job, ['--import', import.meta.resolve('tsx')])
+  expect(result.exitCode, result.all).toBe(0)
+  expect(result.stdout).toMatch(/pass 1/)
+  expect(await countCreated(job)).toBe(0)
+})
+
+describe('a cluster from a compose file', () => {
+  const interrupt = new AbortController()
+  let cluster: TestCluster
+  beforeAll(async () => {
+    const compose = pathToFileURL(write('compose.yaml', composeFile))
+    cluster = await startCluster({ compose, services: ['web'] }, { signal: interrupt.signal })
+  })
+  afterAll(() => cluster?.stop())
+
+  test('serves when it has started, and shows its nodes, helpers, ports and logs', async () => {
+    expect(cluster.nodes).toMatchObject([{ name: 'web', ports: [8080] }])
+    expect(cluster.helpers).toMatchObject([{ name: 'db', role: 'helper', ports: [] }])
+    expect(await cluster.exec('db', ['hostname'])).toBe('db\n')
+    expect(await cluster.logs('web')).toBe('up\n')
+    expect(() => cluster.endpoint('wep')).toThrow('unknown node "wep"; nodes: web, db')
+  })
+
+  test('refuses wrong plans, faults that it is not prepared for, and a fault that is active', async () => {
+    const targets = ['web']
+    // @ts-expect-error the plan lacks a field
+    await expect(cluster.inject('stop', { targets })).rejects.toThrow('stop.plan.graceMs: expected')
+    // @ts-expect-error there is no such fault
+    await expect(cluster.inject('kil', { targets })).rejects.toBeInstanceOf(UsageError)
+    await expect(cluster.inject('disk-full', { targets })).rejects.toThrow("faults: ['disk-full']")
+    {
+      await using _ = await cluster.inject('partition', { shape: 'clients', targets })
+      expect(await connects(cluster, 'web')).toBe(false)
+      const again = cluster.inject('partition', { shape: 'clients', targets })
+      await expect(again).rejects.toThrow('already active')
+    }
+    await expect.poll(() => connects(cluster, 'web')).toBe(true)
+  })
+
+  test('throws for a fault that fails, and for one that changes nothing', async () => {
+    const failing = cluster.inject('pause', { targets: 'all', process: 'java' })
+    await expect(failing).rejects.toThrow('fault pause had no effect: no process of web matches')
+    const idle = cluster.inject('reset', { links: { of: 'all', with: 'clients' } })
+    await expect(idle).rejects.toBeInstanceOf(FaultWithoutEffect)
+  })
+
+  test('reports a crash, but not a kill', async () => {
+    await cluster.inject('kill', { targets: 'all' })
+    await cluster.heal()
+    await cluster.ready()
+    expect(await cluster.exits()).toEqual([])
+    await cluster.exec('web', ['touch', '/crash'])
+    await connects(cluster, 'web')
+    await expect.poll(() => cluster.exits()).toMatchObject([{ node: 'web', exitCode: 3 }])
+    await expect(cluster.ready()).rejects.toBeInstanceOf(NotReady)
+  })
+
+  test('rejects the calls that are under way when its signal aborts', async () => {
+    const waiting = cluster.exec('db', ['sleep', '600'])
+    interrupt.abort(new Error('enough'))
+    await expect(waiting).rejects.toThrow('enough')
+  })
+})
+
+test('a process that is killed or forgets to stop leaves nothing, and attached containers are healed', async () => {
+  const container = await engine.createContainer({
+    Image: baseImage,
+    Cmd: server,
+    ExposedPorts: { '8080/tcp': {} },
+  })
+  onTestFinished(async () => void (await container.remove({ force: true })))
+  await container.start()
+  const killed = `
+    import { attachContainers } from 'schism/cluster'
+    const cluster = await attachContainers({ web: { getId: () => '${container.id}' } })
+    await cluster.inject('partition', { shape: 'clients', targets: 'all' })
+    await cluster.inject('pause', { targets: 'all' })
+    process.kill(process.pid, 'SIGKILL')`
+  const forgetful = `
+    import { startCluster } from 'schism/cluster'
+    await startCluster({ compose: '${write('forgotten.yaml', composeFile)}', services: ['db'] })
+    process.exitCode = process.listenerCount('SIGINT') + process.listenerCount('SIGTERM')`
+  const job = `dead-${process.pid}`
+  const results = await Promise.all([
+    run(write('killed.js', killed), job),
+    run(write('forgetful.js', forgetful), job),
+  ])
+  expect(results).toMatchObject([
+    { signal: 'SIGKILL', all: '' },
+    { exitCode: 0, all: '' },
+  ])
+  await expect.poll(() => countCreated(job), { timeout: 120_000, interval: 250 }).toBe(0)
+
+  await using cluster = await attachContainers({ web: container.id })
+  await expect.poll(() => connects(cluster, 'web')).toBe(true)
+  // A restart gives the container a new network namespace.
+  await (await cluster.inject('kill', { targets: 'all' })).heal()
+  await cluster.ready()
+  await cluster.inject('partition', { shape: 'clients', targets: 'all' })
+  expect(await connects(cluster, 'web')).toBe(false)
+})
