@@ -5,6 +5,7 @@ import type { ClientContext } from '../plugin/client.ts'
 import type { DataType } from '../plugin/data-types.ts'
 import type { OpenTarget, Protocol, Target } from '../plugin/protocol.ts'
 import type { Claim, System } from '../plugin/system.ts'
+import { NO_CLIENT, noClient } from './no-client.ts'
 
 export interface ClientChoice {
   /** `NAME` or `NAME:ARGUMENT`. */
@@ -32,7 +33,7 @@ export const chooseClient = (
   catalog: Catalog,
 ): ChosenClient => {
   const [client = '', ...rest] = asked.split(':')
-  const protocol = find('client', catalog.protocols, client)
+  const protocol = client === NO_CLIENT ? noClient : find('client', catalog.protocols, client)
   const argument = rest.join(':')
   if (protocol.argument === undefined && argument !== '')
     throw new UsageError(`--client ${client}:…: the client ${client} takes no argument`)

@@ -26,6 +26,7 @@ import type { System } from '../plugin/system.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
 import describeClients, { type ClientSide, findService } from './compose-clients.ts'
 import { portIn } from './login.ts'
+import { NO_PORT, noClient } from './no-client.ts'
 
 /** Services of a compose file as a system: `schism test --compose … --service … --client …`. */
 export interface ComposeSystem extends ClientChoice, Consent {
@@ -181,6 +182,7 @@ class Composed {
 /** The port that clients use: that of the command, the protocol's usual one, or the only one. */
 const portOf = (file: ComposeFile, service: string, protocol: Protocol): number => {
   const ports = portsOf(file, service)
+  if (protocol === noClient) return ports[0] ?? NO_PORT
   const { entrypoint = [], command = [] } = file.service(service)
   const given = portIn([...entrypoint, ...command])
   if (given !== undefined && (protocol.port !== undefined || ports.length === 0)) return given

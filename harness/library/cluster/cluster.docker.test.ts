@@ -1,5 +1,7 @@
 /** `schism/cluster` as users get it: the built package, in a project of its own. */
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -8,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { baseImage } from '../../cluster/docker/dockerfile.ts'
 import { openEngine } from '../../cluster/docker/engine.ts'
 import { labelOf } from '../../cluster/docker/labels.ts'
+import { succeeds } from '../../promises.ts'
 import { readGuide } from '../../testing/guide.ts'
 import type { TestCluster } from './index.ts'
 
@@ -56,7 +59,7 @@ const server = [
   '-MIO::Socket',
   '-e',
   'syswrite STDOUT, "up\\n"; select undef, undef, undef, 0.3; ' +
-    'for (IO::Socket::INET->new(LocalPort => 8080, Listen => 9, ReuseAddr => 1)) { close accept(C, $_) && C until -e "/crash"; exit 3 }',
+    'for (IO::Socket::INET->new(LocalPort => 8080, Listen => 9, ReuseAddr => 1)) { accept(C, $_) and close C until -e "/crash"; exit 3 }',
 ]
 
 const composeFile = JSON.stringify({
@@ -67,15 +70,16 @@ const composeFile = JSON.stringify({
       expose: [8080],
       depends_on: ['db'],
     },
+    worker: { image: baseImage, command: ['sleep', 'infinity'] },
     db: { image: baseImage, command: ['sleep', 'infinity'] },
   },
 })
 
 /** Whether this process gets a connection. */
 const connects = async (cluster: TestCluster, node: string): Promise<boolean> => {
-  const { host, port } = cluster.endpoint(node)
-  const connect = `exec 3<>/dev/tcp/${host}/${port}`
-  return !(await execa('timeout', ['1', 'bash', '-c', connect], { reject: false })).failed
+  const socket = connect(cluster.endpoint(node))
+  const connected = once(socket, 'connect', { signal: AbortSignal.timeout(500) })
+  return succeeds(connected.finally(() => socket.destroy()))
 }
 
 test('the example of the docs shows the write that a failover of Redis loses', async () => {
@@ -93,16 +97,16 @@ describe('a cluster from a compose file', () => {
   let cluster: TestCluster
   beforeAll(async () => {
     const compose = pathToFileURL(write('compose.yaml', composeFile))
-    cluster = await startCluster({ compose, services: ['web'] }, { signal: interrupt.signal })
+    cluster = await startCluster({ compose, services: ['w*'] }, { signal: interrupt.signal })
   })
   afterAll(() => cluster?.stop())
 
   test('serves when it has started, and shows its nodes, helpers, ports and logs', async () => {
-    expect(cluster.nodes).toMatchObject([{ name: 'web', ports: [8080] }])
+    expect(cluster.nodes).toMatchObject([{ name: 'web', ports: [8080] }, { name: 'worker' }])
     expect(cluster.helpers).toMatchObject([{ name: 'db', role: 'helper', ports: [] }])
     expect(await cluster.exec('db', ['hostname'])).toBe('db\n')
     expect(await cluster.logs('web')).toBe('up\n')
-    expect(() => cluster.endpoint('wep')).toThrow('unknown node "wep"; nodes: web, db')
+    expect(() => cluster.endpoint('wep')).toThrow('unknown node "wep"; nodes: web, worker, db')
   })
 
   test('refuses wrong plans, faults that it is not prepared for, and a fault that is active', async () => {
@@ -122,9 +126,9 @@ describe('a cluster from a compose file', () => {
   })
 
   test('throws for a fault that fails, and for one that changes nothing', async () => {
-    const failing = cluster.inject('pause', { targets: 'all', process: 'java' })
+    const failing = cluster.inject('pause', { targets: ['web'], process: 'java' })
     await expect(failing).rejects.toThrow('fault pause had no effect: no process of web matches')
-    const idle = cluster.inject('reset', { links: { of: 'all', with: 'clients' } })
+    const idle = cluster.inject('partition', { shape: 'halves', left: ['web'], right: ['web'] })
     await expect(idle).rejects.toBeInstanceOf(FaultWithoutEffect)
   })
 
@@ -134,8 +138,8 @@ describe('a cluster from a compose file', () => {
     await cluster.ready()
     expect(await cluster.exits()).toEqual([])
     await cluster.exec('web', ['touch', '/crash'])
-    await connects(cluster, 'web')
-    await expect.poll(() => cluster.exits()).toMatchObject([{ node: 'web', exitCode: 3 }])
+    const exits = () => connects(cluster, 'web').then(() => cluster.exits())
+    await expect.poll(exits).toMatchObject([{ node: 'web', exitCode: 3 }])
     await expect(cluster.ready()).rejects.toBeInstanceOf(NotReady)
   })
 

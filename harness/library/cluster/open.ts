@@ -18,6 +18,7 @@ import { chooseSize } from '../../run/plan.ts'
 import { READY_MS } from '../../run/test-run.ts'
 import { formatFirstIssue } from '../../schedule/check.ts'
 import { topologyOf } from '../../schedule/topology.ts'
+import { NO_CLIENT } from '../../user-systems/no-client.ts'
 import { loadSystem } from '../../user-systems/resolve.ts'
 
 /** A cluster that runs, but may not be ready yet. */
@@ -56,9 +57,13 @@ export const parse = <T>(place: string, schema: z.ZodType<T>, value: unknown): T
 
 const parseSource = (source: unknown): UserSystem => {
   if (typeof source === 'string') return source
+  if (typeof source !== 'object' || source === null)
+    throw new UsageError(
+      'startCluster: expected the name or file of a system, or { compose: FILE }',
+    )
   return {
     services: ['*'],
-    client: 'tcp',
+    client: NO_CLIENT,
     ...defined(parse('startCluster', composeSource, source)),
   } as UserSystem
 }

@@ -1,0 +1,24 @@
+/** The client of a compose file whose user brings their own drivers (`schism/cluster`). It only waits for a port. */
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import type { Protocol } from '../plugin/protocol.ts'
+
+export const NO_CLIENT = 'none'
+
+/** The port of a service that declares none, such as a worker. */
+export const NO_PORT = 0
+
+/** A connection to a node that is cut off hangs, and the kernel tries again ever more rarely; ms. */
+const CONNECT_MS = 1000
+
+export const noClient: Protocol = {
+  summary: 'runs no workload',
+  clients: {},
+  async ready({ node }, signal) {
+    const address = node.endpoint(NO_PORT)
+    if (address.port === NO_PORT) return
+    const socket = connect(address)
+    socket.setTimeout(CONNECT_MS, () => socket.destroy(new Error(`port ${address.port} is silent`)))
+    await once(socket, 'connect', { signal }).finally(() => socket.destroy())
+  },
+}
