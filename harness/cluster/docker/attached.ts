@@ -7,9 +7,15 @@
  */
 import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
 import { UsageError } from '../../errors.ts'
+import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import { oneAtATime, succeeds } from '../../promises.ts'
-import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
+import {
+  type ClusterRequest,
+  type ContainerAddress,
+  findNode,
+  type RunningCluster,
+} from '../cluster.ts'
 import { containerAccess, execute } from './access.ts'
 import { type Agent, startAgent } from './agent.ts'
 import { findObstacle, type Inspected, listNetworks, type PlannedFault } from './attached-limits.ts'
@@ -106,10 +112,14 @@ class Attached implements AttachedCluster {
   }
 
   findObstacle(fault: PlannedFault, active: readonly PlannedFault[]): string | undefined {
+    return this.describeRemoval() ?? findObstacle(fault, active, this.containers)
+  }
+
+  private describeRemoval(): string | undefined {
     const gone = Object.keys(this.request.containers).find(
       (name) => !this.nodes.some((node) => node.name === name),
     )
-    return gone ? `${gone} has been removed` : findObstacle(fault, active, this.containers)
+    return gone && `the container ${gone} has been removed`
   }
 
   refresh(): Promise<void> {
@@ -145,14 +155,7 @@ class Attached implements AttachedCluster {
       for (const { name, ports } of found) this.rememberPorts(name, ports)
       return found
     }
-    const ask = async (): Promise<void> => {
-      for (const { name, ports } of await list()) {
-        const closed = [...this.ports.get(name)!].find((port) => !ports.includes(port))
-        if (closed !== undefined) throw new Error(`${name} does not listen on port ${closed}`)
-        const { state } = await processes.state(name)
-        if (state !== 'running') throw new Error(`${name} is ${state}`)
-      }
-    }
+    const ask = async () => this.requireServing(await list(), processes)
     return {
       get nodes() {
         return nodes.map(memberOf)
@@ -185,6 +188,21 @@ class Attached implements AttachedCluster {
         agent.close()
         await removeRun(engine, this.request.runId)
       },
+    }
+  }
+
+  /** @throws the reason why a container does not serve; UsageError if it never will */
+  private async requireServing(
+    found: readonly ContainerAddress[],
+    processes: Processes,
+  ): Promise<void> {
+    const removal = this.describeRemoval()
+    if (removal !== undefined) throw new UsageError(removal)
+    for (const { name, ports } of found) {
+      const { state } = await processes.state(name)
+      if (state !== 'running') throw new Error(`${name} is ${state}`)
+      const closed = [...this.ports.get(name)!].find((port) => !ports.includes(port))
+      if (closed !== undefined) throw new Error(`${name} does not listen on port ${closed}`)
     }
   }
 

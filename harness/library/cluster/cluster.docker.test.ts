@@ -77,7 +77,7 @@ const composeFile = JSON.stringify({
 
 /** Whether this process gets a connection. */
 const connects = async (cluster: TestCluster, node: string): Promise<boolean> => {
-  const socket = connect(cluster.endpoint(node))
+  const socket = connect(cluster.endpoint(node, 8080))
   const connected = once(socket, 'connect', { signal: AbortSignal.timeout(500) })
   return succeeds(connected.finally(() => socket.destroy()))
 }
@@ -181,9 +181,12 @@ test('a process that is killed or forgets to stop leaves nothing, and attached c
 
   await using cluster = await attachContainers({ web: container.id })
   await expect.poll(() => connects(cluster, 'web')).toBe(true)
+  // The port is now open, so `ready` notes it and waits for it from here on.
+  await cluster.ready()
   // A restart gives the container a new network namespace.
   await (await cluster.inject('kill', { targets: 'all' })).heal()
   await cluster.ready()
+  expect(cluster.endpoint('web').port).toBe(8080)
   await cluster.inject('partition', { shape: 'clients', targets: 'all' })
   expect(await connects(cluster, 'web')).toBe(false)
 })

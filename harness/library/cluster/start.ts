@@ -52,11 +52,18 @@ export const startCluster = (
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { attachContainers } from 'schism/cluster'
+ * import { attachContainers, type ContainerReference } from 'schism/cluster'
  *
- * // With Testcontainers: attachContainers({ redis: await new GenericContainer('redis').start() })
- * const redis = { getId: () => 'a-container-that-does-not-exist' }
- * await assert.rejects(attachContainers({ redis }), /redis: the engine has no container/)
+ * // With Testcontainers, `redis` is the result of `await new GenericContainer('redis:7').start()`.
+ * const pauseBriefly = async (redis: ContainerReference) => {
+ *   const cluster = await attachContainers({ redis })
+ *   try {
+ *     await cluster.inject('pause', { targets: ['redis'] })
+ *   } finally {
+ *     await cluster.stop()
+ *   }
+ * }
+ * await assert.rejects(pauseBriefly('no-such-id'), /redis: the engine has no container/)
  * ```
  */
 export const attachContainers = (
