@@ -49,6 +49,7 @@ export interface KeptNode {
 export interface ContainerAddress {
   readonly name: string
   readonly role: string
+  readonly service?: string
   readonly isHelper: boolean
   readonly host: string
   /** The TCP ports on which it listens now. */

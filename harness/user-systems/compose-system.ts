@@ -98,7 +98,7 @@ const withoutOtherProtocols = (
 ): Selection => {
   const { client, protocol } = chooseClient(asked, catalog)
   // A client program may speak any protocol.
-  if (asked.clientServices?.length || client === 'stdio') return selection
+  if (asked.clientServices?.length || client === 'stdio' || protocol === noClient) return selection
   const others = [...catalog.protocols.values()]
     .map(({ port }) => port)
     .filter((port) => port !== protocol.port && port !== asked.port)

@@ -1,4 +1,5 @@
 /** Gives a user's own code the addresses, ports and logs of containers, and runs commands in them. */
+import { defined } from '../../../results/defined.ts'
 import { EnvironmentError } from '../../errors.ts'
 import type { Member } from '../../plugin/members.ts'
 import { oneAtATime } from '../../promises.ts'
@@ -26,10 +27,12 @@ export const containerAccess = (parts: AccessParts): ContainerAccess => {
   const inTurn = oneAtATime()
   const describe = async ({ name, engine, addresses, networkPid }: DockerNode) => {
     const member = members.find((one) => one.name === name)
+    const { service } = member ?? system?.helpers?.find((one) => one.name === name) ?? {}
     const { agent } = hosts.find((host) => host.engine === engine)!
     return {
       name,
       role: member?.role ?? 'helper',
+      ...defined({ service }),
       isHelper: member === undefined,
       host: addresses.ipv4,
       ports: networkPid > 0 ? await listPorts(agent, networkPid) : [],

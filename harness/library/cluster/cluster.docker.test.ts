@@ -105,6 +105,7 @@ describe('a cluster from a compose file', () => {
     expect(cluster.nodes).toMatchObject([{ name: 'web', ports: [8080] }, { name: 'worker' }])
     expect(cluster.helpers).toMatchObject([{ name: 'db', role: 'helper', ports: [] }])
     expect(await cluster.exec('db', ['hostname'])).toBe('db\n')
+    expect(cluster.endpoints('web')).toEqual([{ host: cluster.nodes[0]!.host, port: 8080 }])
     expect(await cluster.logs('web')).toBe('up\n')
     expect(() => cluster.endpoint('wep')).toThrow('unknown node "wep"; nodes: web, worker, db')
   })

@@ -96,10 +96,10 @@ export class Connection {
   }
 }
 
-const toError = ({ code, message }: Reason): Error => {
+const toError = ({ code, message, log }: Reason): Error => {
   if (code === 'usage' || code === 'malformed-input') return new UsageError(message)
   if (code === 'fault-failed') return new FaultWithoutEffect(message)
-  if (code === 'not-ready') return new NotReady(message)
+  if (code === 'not-ready') return new NotReady(message, message, log)
   if (code === 'bug') return new Error(message)
   return new EnvironmentError(message, code === 'fault-not-healed' ? code : undefined)
 }

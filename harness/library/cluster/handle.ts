@@ -30,7 +30,7 @@ export class ClusterHandle implements TestCluster {
 
   endpoints(role: string, port?: number): Endpoint[] {
     const all = [...this.nodes, ...this.helpers]
-    const found = all.filter((node) => node.role === role)
+    const found = all.filter((node) => node.role === role || node.service === role)
     if (found.length > 0) return found.map((node) => toEndpoint(node, port))
     const roles = [...new Set(all.map((node) => node.role))].join(', ')
     throw new UsageError(`unknown role ${JSON.stringify(role)}; roles: ${roles}`)

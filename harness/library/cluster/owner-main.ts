@@ -3,9 +3,7 @@
  * to its parent closes, this one heals the faults and removes the containers. It also keeps timers, sockets and drivers
  * out of the user's process, and is not affected by that process' fake timers.
  */
-import type { Reason } from '../../../results/outcome.ts'
 import { classifyError } from '../../classify-error.ts'
-import { NotReady } from '../../errors.ts'
 import { cleanText } from '../../foreign-text.ts'
 import { succeeds } from '../../promises.ts'
 import type { FromOwner, ToOwner } from './messages.ts'
@@ -22,24 +20,18 @@ const end = (): void => void process.kill(-process.pid, 'SIGKILL')
 
 const close = (): void => void succeeds(owner.stop()).then(end)
 
-/** Logs that a message quotes keep their lines. */
-const describe = (error: unknown): Reason => ({
-  ...classifyError(error),
-  ...(error instanceof NotReady && { message: cleanText(error.message) }),
-})
-
 process.on('message', ({ id, operation, args }: ToOwner) => {
   const perform = async () => Reflect.apply(owner[operation], owner, args)
   void perform()
     .then(
       (value) => send({ id, value }),
-      (error: unknown) => send({ id, failure: describe(error) }),
+      (error: unknown) => send({ id, failure: classifyError(error) }),
     )
     .then(() => operation === 'stop' && end())
 })
 for (const event of ['disconnect', 'SIGTERM', 'SIGINT', 'SIGHUP']) process.on(event, close)
 process.on('uncaughtException', (error) => {
-  void send({ crash: describe(error) }).then(close)
+  void send({ crash: classifyError(error) }).then(close)
 })
 // The parent may have died while this module was loading.
 if (!process.connected) close()

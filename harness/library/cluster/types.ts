@@ -50,6 +50,8 @@ export interface NodeInfo {
   readonly name: string
   /** Such as `server` or `sentinel`. */
   readonly role: string
+  /** Its service in a compose file. */
+  readonly service?: string
   /** Its IPv4 address, which this machine and all nodes can reach. */
   readonly host: string
   /** The TCP ports on which it listened when it was last ready. */
@@ -80,7 +82,7 @@ export interface ActiveFault extends AsyncDisposable {
 export interface TestCluster extends AsyncDisposable {
   /** The containers that take faults. */
   readonly nodes: readonly NodeInfo[]
-  /** Containers that the nodes depend on, and that no fault touches. */
+  /** Containers that the nodes depend on, and of which faults reach only the links. */
   readonly helpers: readonly NodeInfo[]
   /**
    * The address of one node or helper.
@@ -88,7 +90,7 @@ export interface TestCluster extends AsyncDisposable {
    * @throws UsageError for an unknown name, or if the port is ambiguous
    */
   endpoint(node: string, port?: number): Endpoint
-  /** The addresses of all nodes with a role; otherwise as `endpoint`. */
+  /** The addresses of all nodes with a role or of a service; otherwise as `endpoint`. */
   endpoints(role: string, port?: number): Endpoint[]
   /**
    * The nodes that report themselves as leader now. There may be none during an election, and two in a split brain.
