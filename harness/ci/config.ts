@@ -32,7 +32,9 @@ const oneOrMore = <T extends z.ZodType>(one: T): OneOrMore<T> =>
   z.union([one.transform((value) => [value]), z.array(one).min(1)]) as unknown as OneOrMore<T>
 
 /** Accepts what the command line accepts; numbers and flags also without quotes. */
-const parsedAs = <Value>(parse: (text: string) => { value: unknown } | { problem: string }) =>
+export const parsedAs = <Value>(
+  parse: (text: string) => { value: unknown } | { problem: string },
+) =>
   z.unknown().transform((given, context) => {
     const isPlain = ['string', 'number', 'boolean'].includes(typeof given)
     const parsed = parse(isPlain ? String(given) : '')
@@ -85,14 +87,19 @@ const systemKinds = [
 ] as const
 
 /** A user's system may state its promise, which is a parameter of its runs. */
-const entrySystem = z.union([z.string(), ...systemKinds]).transform((system) => {
+export const entrySystem = z.union([z.string(), ...systemKinds]).transform((system) => {
   if (typeof system === 'string') return { given: system, promise: undefined }
   const { promise, ...given } = system
   return { given, promise }
 })
 
+export type WrittenSystem = z.input<typeof entrySystem>
+
 /** What a configuration may write for a parameter. */
-type Written<Name extends ParameterName, D = (typeof runParameters)[Name]> = Name extends 'workload'
+export type Written<
+  Name extends ParameterName,
+  D = (typeof runParameters)[Name],
+> = Name extends 'workload'
   ? WorkloadName | `${string}/${string}`
   : D extends { readonly choices: readonly (infer Choice)[] }
     ? Choice
@@ -118,6 +125,12 @@ const parameterFields = Object.fromEntries(
   >
 }
 
+/** Options of the system and the workload. */
+export const plugInOptions = z.record(
+  z.string(),
+  z.union([z.string(), z.number(), z.boolean()]).transform((value) => String(value)),
+)
+
 const entryFields = {
   /** A system from `schism list`, the path of a file that exports one, services of a compose file, a program, or hosts. */
   system: oneOrMore(entrySystem),
@@ -128,12 +141,7 @@ const entryFields = {
   plan: oneOrMore(z.string()).optional(),
   /** The number of seeds, starting at the first seed, or a list of seeds. */
   seeds: z.union([whole({ min: 1, max: 100_000 }), z.array(seed).min(1)]).optional(),
-  options: z
-    .record(
-      z.string(),
-      z.union([z.string(), z.number()]).transform((value) => String(value)),
-    )
-    .optional(),
+  options: plugInOptions.optional(),
 }
 
 const entry = z.strictObject(entryFields)
@@ -177,13 +185,30 @@ export type CiOptions = z.input<typeof config>
  * Validates a configuration. @param source the file name, which begins every error message @throws UsageError for the
  * first problem
  */
-export const readConfig = (source: string, found: unknown): CiConfig => {
-  const result = config.safeParse(found)
+export const readConfig = (source: string, found: unknown): CiConfig =>
+  parseSettings(source, config, found, (place) =>
+    place[0] === 'runs' ? entryFields : configFields,
+  )
+
+/**
+ * Validates settings that a user has written.
+ * @param fieldsAt the fields at a place outside of a system, among which a mistyped key gets a suggestion
+ * @throws UsageError for the first problem
+ */
+export const parseSettings = <T>(
+  source: string,
+  schema: z.ZodType<T>,
+  found: unknown,
+  fieldsAt: (place: readonly PropertyKey[]) => object,
+): T => {
+  const result = schema.safeParse(found)
   if (result.success) return result.data
   const unknown = unknownKey(result.error.issues, [])
   if (unknown === undefined) throw new UsageError(`${source}: ${formatFirstIssue(result.error)}`)
   const { place, key } = unknown
-  const known = Object.keys(fieldsAt(place))
+  const known = place.includes('system')
+    ? [...new Set(systemKinds.flatMap(({ shape }) => Object.keys(shape)))]
+    : Object.keys(fieldsAt(place))
   throw new UsageError(`${source}: ${[...place, key].join('.')}: unknown${suggestion(key, known)}`)
 }
 
@@ -205,11 +230,4 @@ const unknownKey = (
     if (inner !== undefined) return inner
   }
   return undefined
-}
-
-const fieldsAt = (place: readonly PropertyKey[]): object => {
-  if (place[0] !== 'runs') return configFields
-  return place.includes('system')
-    ? Object.assign({}, ...systemKinds.map(({ shape }) => shape))
-    : entryFields
 }

@@ -6,9 +6,10 @@ import { storeFolders } from '../../results/store.ts'
 import { type Bisection, bisect, concludeBisection, type Step } from '../campaign/bisect.ts'
 import { type Build, listCommits, listVersions, measureBuilds } from '../campaign/builds.ts'
 import { UsageError } from '../errors.ts'
+import { withExecution } from '../library/commands/execution.ts'
 import type { Recorded } from '../replay/recorded.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
-import { createProgress, withExecution } from './execution.ts'
+import { createContext } from './execution.ts'
 import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
 import { runsOption, storeOf } from './shared-options.ts'
 
@@ -52,18 +53,17 @@ export const bisectCommand = defineCommand({
         `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
       )
     const builds = await listBuilds(args, recorded)
-    const progress = createProgress(args)
-    const printLine = (line: string): void => progress.printLine(line)
+    // Among the user's runs, these would change what `latest` means.
+    const context = createContext(args, join(storeOf(args), storeFolders.bisect), signal)
+    const { printLine } = context
     printLine(`looking for ${anomaly} in ${builds.length} builds`)
     const steps: Step<Build>[] = []
     const report = (step: Step<Build>): void => {
       steps.push(step)
       if (!args.json) console.log(`${step.state.padEnd(7)}  ${step.build.name}: ${step.says}`)
     }
-    // Among the user's runs, these would change what `latest` means.
-    const store = join(storeOf(args), storeFolders.bisect)
-    const session = { title: `schism bisect ${spec.system}`, runs: [spec], store, progress }
-    const bisection = await withExecution(args, session, ({ executor }) => {
+    const session = { title: `schism bisect ${spec.system}`, runs: [spec] }
+    const bisection = await withExecution(context, session, ({ executor }) => {
       const measure = measureBuilds({
         spec,
         anomaly,

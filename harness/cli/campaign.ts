@@ -11,9 +11,12 @@ import { Campaign } from '../campaign/campaign.ts'
 import { countRuns, describeConfiguration, openRecord } from '../campaign/record.ts'
 import { classifyError } from '../classify-error.ts'
 import { UsageError } from '../errors.ts'
+import { withHunt } from '../library/commands/open-hunt.ts'
 import { listUserFiles, readInputs } from '../queue/inputs.ts'
 import { defineCommand, printJson, warn } from './command.ts'
-import { huntOptions, huntParameters, withHunt } from './hunt-options.ts'
+import { createContext } from './execution.ts'
+import { huntOptions, huntParameters, parseHuntRequest } from './hunt-options.ts'
+import { storeOf } from './shared-options.ts'
 import { systemArgument } from './system-options.ts'
 
 export const campaignCommand = defineCommand({
@@ -41,7 +44,8 @@ export const campaignCommand = defineCommand({
   async run(args, signal) {
     if (args.campaign !== undefined && !/^\w[\w.-]*$/.test(args.campaign))
       throw new UsageError(`--campaign ${args.campaign}: expected letters, digits, ., - and _`)
-    return withHunt(args, { command: 'campaign', maxRuns: args.runs, signal }, async (opened) => {
+    const context = createContext(args, storeOf(args), signal)
+    return withHunt('campaign', parseHuntRequest(args), context, async (opened) => {
       const { hunt, store, queue } = opened
       const name = args.campaign ?? hunt.system
       const folder = join(campaignsIn(store), name)

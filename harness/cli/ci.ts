@@ -13,11 +13,12 @@ import { loadConfig } from '../ci/file.ts'
 import { runMatrix } from '../ci/matrix.ts'
 import { publishReports } from '../ci/reports.ts'
 import { parseShard, selectShard } from '../ci/shard.ts'
+import { hasEngine, withExecution } from '../library/commands/execution.ts'
 import { Progress } from '../run/progress.ts'
 import { defineCommand, warn } from './command.ts'
-import { executionOptions, hasEngine, withExecution } from './execution.ts'
+import { createContext, executionOptions } from './execution.ts'
 import { parseOutputFormat, reportOptions } from './merge.ts'
-import { budgetOption } from './shared-options.ts'
+import { budgetOption, queueAddressOf } from './shared-options.ts'
 
 export const ciCommand = defineCommand({
   positional: {
@@ -69,7 +70,7 @@ export const ciCommand = defineCommand({
       source,
       config,
       catalog,
-      hasEngine: await hasEngine(args),
+      hasEngine: await hasEngine(queueAddressOf(args)),
       resolvePath,
       warn,
     })
@@ -77,13 +78,10 @@ export const ciCommand = defineCommand({
     const folder = resolve(args.output)
     const progress = new Progress(args.quiet || format !== 'text' ? 'quiet' : 'loud')
     const print = format === 'events' ? (line: string) => console.log(line) : () => {}
-    const session = {
-      title: `schism ci ${source}`,
-      runs: cases.map(({ run }) => run),
-      store: join(folder, ciFiles.runs),
-      progress,
-    }
-    const record = await withExecution({ ...args, jobs: config.jobs }, session, ({ executor }) =>
+    const store = join(folder, ciFiles.runs)
+    const context = createContext({ ...args, jobs: config.jobs }, store, signal, progress)
+    const session = { title: `schism ci ${source}`, runs: cases.map(({ run }) => run) }
+    const record = await withExecution(context, session, ({ executor }) =>
       runMatrix({ source, config, all, cases, shard, folder, executor, progress, print, signal }),
     )
     return publishReports(record, folder, format, process.env)

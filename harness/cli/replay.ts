@@ -2,23 +2,15 @@
  * `schism replay`: executes a run, a finding or a known bug again. In the deterministic machine it can also stop the run, or
  * branch from it.
  */
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
-import { defined } from '../../results/defined.ts'
-import { outcomeOfReason, type Reason } from '../../results/outcome.ts'
-import { files } from '../../results/store.ts'
 import { UsageError } from '../errors.ts'
-import type { Job, RunResult } from '../executor/executor.ts'
-import { withSeeds } from '../executor/reproduction.ts'
-import { describeDivergence } from '../replay/divergence.ts'
-import type { Recorded } from '../replay/recorded.ts'
-import { backends } from '../run/backends.ts'
+import { withExecution } from '../library/commands/execution.ts'
+import { planReplay } from '../library/commands/replay.ts'
 import { type Arguments, defineCommand } from './command.ts'
-import { createProgress, withExecution } from './execution.ts'
+import { createContext } from './execution.ts'
 import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
 import { branch, lookInside, machineOptions, parseStop } from './replay-machine.ts'
-import { type Review, repetitionOptions, runAndReport } from './run-jobs.ts'
-import { parseSeeds, seedsOption, storeOf } from './shared-options.ts'
+import { repetitionOptions, runAndReport } from './run-jobs.ts'
+import { seedsOption, storeOf } from './shared-options.ts'
 
 const AS_RECORDED = 'as recorded'
 
@@ -68,40 +60,22 @@ export const replayCommand = defineCommand({
       isControl: args.control ?? false,
     }
     const recorded = await openRecorded('replay', args, changes)
-    const run = { ...recorded.run, ...defined({ expect }) }
-    if ((mode === 'stop-at' || mode === 'branch') && run.cluster !== 'vm') {
+    const context = createContext(args, storeOf(args), signal)
+    if (mode !== 'stop-at' && mode !== 'branch') {
+      const request = { expect, runs: args.runs, seeds: args.seeds, budgetMs: args.budget }
+      return [await runAndReport(args, planReplay(recorded, request), context)]
+    }
+    const { run } = recorded
+    if (run.cluster !== 'vm') {
       const advice = `; "schism shrink ${args.run} --cluster vm" finds the violation there`
       throw new UsageError(
         `--${mode}: only works in the deterministic machine${run.cluster === 'docker' ? advice : ''}`,
       )
     }
-    const progress = createProgress(args)
-    const session = {
-      title: `schism replay ${run.system}`,
-      runs: [run],
-      store: storeOf(args),
-      progress,
-    }
-    return withExecution(args, session, async (execution) => {
-      const replay = { recorded, execution, progress, signal }
-      if (stop !== undefined) return [await lookInside(args, replay, stop)]
-      if (mode === 'branch') return [await branch(args, replay)]
-      const job: Job = { spec: run, keep: 'always' }
-      const seeds = args.seeds === undefined ? undefined : parseSeeds(args.seeds)
-      const count = seeds?.count ?? args.runs ?? 1
-      const isExact = backends[run.cluster].isDeterministic && seeds === undefined
-      const batch = {
-        run,
-        jobs: seeds
-          ? withSeeds({ ...job, spec: { ...run, seed: seeds.first } }, count)
-          : Array<Job>(count).fill(job),
-        count,
-        isExact,
-        ...(isExact && {
-          review: (results: readonly RunResult[]) => compareHistories(recorded, results),
-        }),
-      }
-      return [await runAndReport(args, { ...replay, ...batch })]
+    const session = { title: `schism replay ${run.system}`, runs: [run] }
+    return withExecution(context, session, async (execution) => {
+      const replay = { recorded, execution, progress: context.progress, signal }
+      return [await (stop === undefined ? branch(args, replay) : lookInside(args, replay, stop))]
     })
   },
 })
@@ -120,26 +94,4 @@ const checkMode = (args: Arguments<typeof options>) => {
     if (args[name] !== undefined && mode !== 'stop-at')
       throw new UsageError(`--${name}: only works with --stop-at`)
   return mode
-}
-
-/** On a deterministic backend, all replays must give one history. It is the recorded one unless the code has changed. */
-const compareHistories = (recorded: Recorded, results: readonly RunResult[]): Review => {
-  // A replay that failed or was interrupted has no history to compare.
-  const ended = results.filter(
-    ({ verdict, folder }) =>
-      folder !== undefined && verdict.reasons.every((one) => outcomeOfReason(one) === 'unknown'),
-  )
-  const { folder, isChanged } = recorded
-  const hasHistory = folder !== undefined && !isChanged && existsSync(join(folder, files.history))
-  const findDifferences = (from: string | undefined) =>
-    ended.flatMap((one) => describeDivergence(recorded.run, from!, one) ?? [])
-  const differences = findDifferences(hasHistory ? folder : ended[0]?.folder)
-  const identical = ended.length - differences.length
-  const total = `${identical} of ${ended.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`
-  const inexact: Reason = { code: 'infrastructure', message: 'the replays differ from each other' }
-  return {
-    lines: [...(ended.length > (hasHistory ? 0 : 1) ? [total] : []), ...differences.slice(0, 1)],
-    json: { identical },
-    reasons: findDifferences(ended[0]?.folder).length > 0 ? [inexact] : [],
-  }
 }

@@ -5,10 +5,8 @@ import { formatNames, type ReadOptions } from '../../results/formats/format.ts'
 import { DEFAULT_STORE } from '../../results/store.ts'
 import { UsageError } from '../errors.ts'
 import { type CheckLimits, DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
+import { ranges } from '../library/commands/ranges.ts'
 import type { CommandOption, CommandOptions, Values } from './command.ts'
-
-/** A time limit of up to 24 days, the longest that a timer supports. */
-export const timeLimit = { type: 'duration', unit: 'ms', min: 1, max: 24 * 86_400_000 } as const
 
 export const storeOption = {
   store: { type: 'text', summary: 'folder with all runs', default: DEFAULT_STORE, group: 'output' },
@@ -24,15 +22,13 @@ export const runArgument = {
 } as const satisfies CommandOption
 
 export const budgetOption = {
-  ...timeLimit,
+  ...ranges.timeLimit,
   summary: 'time limit for the command, such as 10m; only minimizing comes on top',
   group: 'execution',
 } as const satisfies CommandOption
 
 export const runsOption = {
-  type: 'integer',
-  min: 1,
-  max: 2 ** 28,
+  ...ranges.runs,
   summary: 'number of runs',
   alias: 'repeat',
   group: 'execution',
@@ -44,19 +40,9 @@ export const seedsOption = {
   group: 'execution',
 } as const satisfies CommandOption
 
-/** @throws UsageError */
-export const parseSeeds = (text: string): { readonly first: number; readonly count: number } => {
-  const [, from, to = from] = /^(\d+)(?:\.\.(\d+))?$/.exec(text) ?? []
-  if (from === undefined || Number(to) >= 2 ** 31)
-    throw new UsageError(`--seeds ${text}: expected FROM..TO, such as 1..1000`)
-  if (Number(to) < Number(from))
-    throw new UsageError(`--seeds ${text}: the end is smaller than the start`)
-  return { first: Number(from), count: Number(to) - Number(from) + 1 }
-}
-
 export const minimizeOptions = {
   shrink: {
-    ...timeLimit,
+    ...ranges.timeLimit,
     summary: 'time limit for minimizing a violation',
     usually: '60s; in containers 5m, in the vm 15m',
     group: 'search',
@@ -78,15 +64,13 @@ export const junitOption = {
 
 export const checkOptions = {
   'check-timeout': {
-    ...timeLimit,
+    ...ranges.timeLimit,
     summary: 'time limit for checking one history; after it the verdict is unknown',
     usually: '60s',
     group: 'execution',
   },
   memory: {
-    type: 'size',
-    min: 2 ** 20,
-    max: 2 ** 40,
+    ...ranges.memory,
     summary: 'memory limit for checking one history; beyond it the verdict is unknown',
     default: DEFAULT_CHECK_LIMITS.memoryBytes,
     group: 'execution',
@@ -115,9 +99,7 @@ export const queueAddressOf = ({ queue }: Values<typeof queueOption>): string | 
 
 export const jobsOption = {
   jobs: {
-    type: 'integer',
-    min: 1,
-    max: 256,
+    ...ranges.jobs,
     summary: 'runs at the same time',
     usually: 'one per core; in real time 1',
     group: 'execution',

@@ -1,35 +1,10 @@
 /** `schism shrink`: minimizes the violation of any run, and stores the smallest run as a finding. */
-import { existsSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { readJson } from '../../results/archive/read-json.ts'
-import { defined } from '../../results/defined.ts'
-import {
-  type Conclusion,
-  conclude,
-  concludeWith,
-  INTERRUPTION,
-  VIOLATION,
-} from '../../results/outcome.ts'
-import { readRun } from '../../results/read-run.ts'
-import { counted } from '../../results/report/text.ts'
-import { executedSchedule } from '../../results/schedule.ts'
-import { EXECUTED, files } from '../../results/store.ts'
-import { monotonicMs } from '../clock.ts'
-import { UsageError } from '../errors.ts'
-import { describeResult, type RunResult } from '../executor/executor.ts'
-import { judgeRun } from '../judge/judge.ts'
-import type { CheckLimits } from '../judge/limits.ts'
-import { ExecutedCandidates, minimize } from '../minimize/minimize.ts'
-import { withNextSeeds } from '../minimize/minimizer.ts'
-import { findViolation, type Violation } from '../minimize/violation.ts'
-import { listNearbyRuns } from '../replay/nearby-runs.ts'
-import type { Recorded } from '../replay/recorded.ts'
-import { backends } from '../run/backends.ts'
+import { minimizedDocument } from '../library/commands/minimized.ts'
+import { describeShrunk, executeShrink } from '../library/commands/shrink.ts'
 import { defineCommand, printJson } from './command.ts'
-import { createProgress, withExecution } from './execution.ts'
-import { describeMinimized, minimizedDocument } from './minimized.ts'
+import { createContext } from './execution.ts'
 import { openRecorded, recordedArgument, recordedOptions } from './recorded.ts'
-import { budgetOption, checkLimitsOf, minimizeOptions, storeOf } from './shared-options.ts'
+import { budgetOption, minimizeOptions, storeOf } from './shared-options.ts'
 
 export const shrinkCommand = defineCommand({
   positional: recordedArgument,
@@ -49,110 +24,16 @@ export const shrinkCommand = defineCommand({
   interrupted: 'interrupted: keeping the smallest run so far',
   async run(args, signal) {
     const recorded = await openRecorded('shrink', args, { cluster: args.parameters.cluster })
-    const { run, found, anomaly } = recorded
-    if (anomaly === undefined)
-      throw new UsageError(
-        `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
-      )
-    const { hunt, isInMemory } = backends[run.cluster]
-    const progress = createProgress(args)
-    const printLine = (line: string): void => progress.printLine(line)
-    const session = {
-      title: `schism shrink ${run.system}`,
-      runs: [run],
-      store: storeOf(args),
-      progress,
-    }
-    return withExecution(args, session, async (execution) => {
-      const executor = isInMemory ? execution.local : execution.executor
-      const begun = monotonicMs()
-      const end = begun + (args.budget ?? hunt.budgetMs)
-      const options = { executor, catalog: found.catalog, printLine, signal }
-      const stored = await readViolation(recorded, anomaly, checkLimitsOf(args))
-      const { first, runs, last } =
-        stored && !recorded.isChanged
-          ? { first: stored, runs: 0, last: undefined }
-          : await searchViolation(recorded, stored, { ...options, anomaly, end })
-      if (first === undefined) {
-        const conclusion = concludeMissing(anomaly, runs, last, signal)
-        if (args.json) printJson({ ...conclusion, runs })
-        else console.log(conclusion.reasons[0]!.message)
-        return [conclusion]
-      }
-      const minimized = await minimize(first, {
-        ...options,
-        limitMs: args.shrink ?? hunt.shrinkMs,
-        effort: { runs, tookMs: monotonicMs() - begun },
-        findings: args.keep && resolve(args.keep),
-      })
-      if (args.json) printJson({ ...VIOLATION, runs, ...minimizedDocument(minimized) })
-      else console.log(describeMinimized(minimized))
-      return [VIOLATION]
-    })
+    const request = { budgetMs: args.budget, shrinkMs: args.shrink, keep: args.keep }
+    const shrunk = await executeShrink(
+      recorded,
+      request,
+      createContext(args, storeOf(args), signal),
+    )
+    const { conclusion, runs, minimized } = shrunk
+    if (args.json)
+      printJson({ ...conclusion, runs, ...(minimized && minimizedDocument(minimized)) })
+    else console.log(describeShrunk(shrunk))
+    return [conclusion]
   },
 })
-
-/** The violation in the stored files. A simulation is quicker to repeat, which also shows that it still fails. */
-const readViolation = async (
-  { folder, cluster, run: trusted }: Recorded,
-  anomaly: string,
-  limits: CheckLimits,
-): Promise<Violation | undefined> => {
-  if (folder === undefined || backends[cluster].isInMemory) return undefined
-  if (![files.run, files.history, EXECUTED].every((name) => existsSync(join(folder, name))))
-    return undefined
-  const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
-  const executed = readJson(join(folder, EXECUTED), executedSchedule)
-  // The minimizer executes variants of this run. Beside a finding, nobody has checked the code that run.json names.
-  const { id, startedAt, clockOrigin, environment } = readRun(folder)
-  const run = { ...trusted, id, startedAt, environment, ...defined({ clockOrigin }) }
-  return findViolation({ ...judged, folder, run, executed, tookMs: 0 }, anomaly)
-}
-
-/** Runs of the same specification, each with another seed, after which the violation counts as not reproduced. */
-const ATTEMPTS = { inMemory: 48, otherwise: 5 }
-
-type SearchOptions = ConstructorParameters<typeof ExecutedCandidates>[1] & {
-  readonly anomaly: string
-  /** No run starts after this time, ms. */
-  readonly end: number
-}
-
-/** Executes the run until it shows the anomaly. The machine is so different that it gets variants of a stored run. */
-const searchViolation = async (
-  { run }: Recorded,
-  stored: Violation | undefined,
-  options: SearchOptions,
-) => {
-  const { anomaly, end, printLine } = options
-  const candidates = new ExecutedCandidates(anomaly, options)
-  const attempts = backends[run.cluster].isInMemory ? ATTEMPTS.inMemory : ATTEMPTS.otherwise
-  const isMoved = stored !== undefined && run.cluster === 'vm'
-  if (isMoved)
-    printLine(
-      `searching the machine for another ${anomaly}; in containers: ${stored.anomaly.summary}`,
-    )
-  let first: Violation | undefined
-  await candidates.execute(
-    isMoved ? listNearbyRuns({ ...stored, run }) : withNextSeeds(run, attempts),
-    () => first !== undefined || monotonicMs() >= end,
-    (_, shown) => {
-      if (shown && shown.run.seed < (first?.run.seed ?? Infinity)) first = shown
-    },
-  )
-  candidates.removeFoldersExcept(first?.result.folder ?? stored?.result.folder)
-  return { first, runs: candidates.count, last: candidates.last }
-}
-
-const concludeMissing = (
-  anomaly: string,
-  runs: number,
-  last: RunResult | undefined,
-  signal: AbortSignal,
-): Conclusion => {
-  if (signal.aborted) return conclude([INTERRUPTION])
-  if (last?.verdict.outcome === 'error') return conclude(last.verdict.reasons)
-  const why =
-    last && last.verdict.outcome !== 'valid' ? `; the last one: ${describeResult(last)}` : ''
-  return concludeWith('not-reproduced', `no ${anomaly} in ${counted(runs, 'run')}${why}`)
-}

@@ -3,9 +3,9 @@ import { defined } from '../../results/defined.ts'
 import type { UserSystem } from '../../results/user-system.ts'
 import { namesOf } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
-import { specifyFiles } from '../run/own-files.ts'
-import { loadSystem, nameOption, type ResolvedSystem } from '../user-systems/resolve.ts'
+import type { SystemRequest } from '../library/commands/system.ts'
 import { type Arguments, type CommandOptions, splitLists } from './command.ts'
+import { type planOption, type plugInOptions, plugInOptionsOf } from './shared-options.ts'
 
 export const systemArgument = {
   system: { type: 'text', summary: 'system (see "schism list"), or a file such as ./my-system.ts' },
@@ -118,28 +118,16 @@ const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>
   hosts: ['client', 'name', 'ask-leader', 'fault-command', 'heal-command', 'evidence-command'],
 }
 
-/** Loads the system and the user's files of plug-ins. @throws UsageError */
-export const loadGivenSystem = async (
-  args: SystemArguments & { readonly 'plug-in'?: readonly string[] },
-): Promise<ResolvedSystem> => {
-  const { image, systemVersion } = args.parameters
-  const given = parseSystem(args)
-  const found = await loadSystem({
-    system: typeof given === 'string' ? given : '',
-    userSystem: given,
-    ...specifyFiles(args.parameters, args['plug-in']),
-  })
-  if (image !== undefined && args.compose.length > 0)
-    throw new UsageError(
-      `--image ${image}: cannot be combined with --compose, because the compose file sets the images`,
-    )
-  const hasVersion = ![undefined, found.system.version].includes(systemVersion)
-  if (found.cluster !== undefined && (image !== undefined || hasVersion))
-    throw new UsageError(
-      `--${hasVersion ? 'version' : 'image'}: cannot be combined with ${nameOption(found)}`,
-    )
-  return found
-}
+/** What a test or a hunt is to run. @throws UsageError */
+export const parseSystemRequest = (
+  args: SystemArguments & Arguments<typeof plugInOptions & typeof planOption>,
+): SystemRequest => ({
+  system: parseSystem(args),
+  parameters: args.parameters,
+  options: plugInOptionsOf(args),
+  planFile: args.plan,
+  plugIns: args['plug-in'],
+})
 
 /** @throws UsageError if there is no system, or more than one */
 export const parseSystem = (args: SystemArguments): UserSystem => {

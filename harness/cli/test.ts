@@ -1,21 +1,23 @@
 /** `schism test`: runs a test on a cluster, checks the history and prints the report. */
-import { LARGEST_SEED, parameterNames } from '../../results/run-parameters.ts'
-import type { Job } from '../executor/executor.ts'
-import { planRun } from '../run/plan.ts'
-import { makeRequest, readFinding } from '../run/request.ts'
-import { chooseCluster } from '../user-systems/resolve.ts'
-import { defineCommand, warn } from './command.ts'
-import { createProgress, executionOptions, hasEngine, withExecution } from './execution.ts'
+import { parameterNames } from '../../results/run-parameters.ts'
+import { planTest } from '../library/commands/test.ts'
+import { defineCommand } from './command.ts'
+import { createContext, executionOptions } from './execution.ts'
 import { repetitionOptions, runAndReport } from './run-jobs.ts'
-import {
-  planOption,
-  plugInOptions,
-  plugInOptionsOf,
-  storeOf,
-  storeOption,
-} from './shared-options.ts'
-import { describeKept, readStopOptions, stopOptions } from './stop-options.ts'
-import { loadGivenSystem, systemArgument, systemOptions } from './system-options.ts'
+import { planOption, plugInOptions, storeOf, storeOption } from './shared-options.ts'
+import { parseSystemRequest, systemArgument, systemOptions } from './system-options.ts'
+
+/** These are no parameters of a run: `run.json` does not have them. */
+const stopOptions = {
+  'stop-on-violation': {
+    type: 'flag',
+    summary: 'check the run as it goes, and end it at the first violation',
+  },
+  'keep-cluster': {
+    type: 'flag',
+    summary: 'after a violation, leave the containers running until "schism clean"',
+  },
+} as const
 
 export const testCommand = defineCommand({
   positional: systemArgument,
@@ -56,44 +58,14 @@ export const testCommand = defineCommand({
     ],
   ],
   async run(args, signal) {
-    const { parameters, plan: planFile, runs: count = 1 } = args
-    const system = await loadGivenSystem(args)
-    const isOfMachine = planFile !== undefined && readFinding(planFile)?.machine !== undefined
-    const asked = parameters.cluster ?? (isOfMachine ? 'vm' : undefined)
-    const cluster = await chooseCluster(system, asked, async () => !(await hasEngine(args)))
-    const onViolation = readStopOptions(args, cluster, count)
-    const options = plugInOptionsOf(args)
-    const request = makeRequest({ system, cluster, parameters, options, planFile, warn })
-    const planNth = (nth: number) =>
-      planRun({ ...request, seed: (request.seed + nth) % (LARGEST_SEED + 1) }, system.catalog)
-    const run = planNth(0)
-    for (const fault of cluster === 'programs' ? (parameters.faults ?? []) : [])
-      if (run.nodes === 1 && !run.faults.includes(fault))
-        warn(`${fault} is left out: a single node has no links to other nodes`)
-    const jobs = function* (): Generator<Job> {
-      for (let nth = 0; nth < count; nth++) {
-        const spec = planNth(nth)
-        yield { spec, keep: 'always', command: spec.command, ...(onViolation && { onViolation }) }
-      }
+    const context = createContext(args, storeOf(args), signal)
+    const request = {
+      ...parseSystemRequest(args),
+      runs: args.runs,
+      budgetMs: args.budget,
+      stopOnViolation: args['stop-on-violation'],
+      keepCluster: args['keep-cluster'],
     }
-    const progress = createProgress(args)
-    for (const remark of system.remarks) progress.printLine(remark)
-    const session = {
-      title: `schism test ${run.system}`,
-      runs: [run],
-      store: storeOf(args),
-      progress,
-    }
-    return withExecution(args, session, async (execution) => [
-      await runAndReport(args, {
-        run,
-        jobs: jobs(),
-        count,
-        execution,
-        progress,
-        signal,
-        review: describeKept,
-      }),
-    ])
+    return [await runAndReport(args, await planTest(request, context), context)]
   },
 })

@@ -5,6 +5,7 @@ import { counted } from '../../results/report/text.ts'
 import { type ClusterName, clusterNames } from '../../results/run-parameters.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { removeLeftovers } from '../executor/local.ts'
+import { ranges } from '../library/commands/ranges.ts'
 import { identifyBuild } from '../queue/inputs.ts'
 import { inspectMachine } from '../queue/open-queue.ts'
 import { awaitRedis, checkAddress, hidePassword } from '../queue/redis.ts'
@@ -13,7 +14,7 @@ import { QueueWorker } from '../queue/worker.ts'
 import { backends } from '../run/backends.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
 import { createProgress } from './execution.ts'
-import { budgetOption, jobsOption, timeLimit } from './shared-options.ts'
+import { budgetOption, jobsOption } from './shared-options.ts'
 
 const options = {
   queue: {
@@ -34,7 +35,7 @@ const options = {
   },
   name: { type: 'text', summary: 'name in messages', usually: 'host name and process id' },
   'run-timeout': {
-    ...timeLimit,
+    ...ranges.timeLimit,
     summary: 'end a run that takes longer',
     usually: 'twice its duration, plus minutes for images and checks',
   },

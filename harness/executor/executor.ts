@@ -3,6 +3,7 @@
  * on the workers of a queue (`../queue/executor.ts`). Tests, hunts, campaigns, CI, the minimizer and bisection differ
  * only in which specifications they send, and in what they conclude from the results.
  */
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord, RunSpec, VerdictRecord } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
@@ -13,7 +14,7 @@ import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import type { ReportText } from '../judge/report.ts'
 import { backends } from '../run/backends.ts'
-import type { Progress } from '../run/progress.ts'
+import type { RunProgress } from '../run/progress.ts'
 import type { OnViolation } from '../run/run.ts'
 import type { Requests } from '../vm/job.ts'
 import type { MachineOptions } from '../vm/machine.ts'
@@ -26,9 +27,17 @@ export interface Commit {
 
 /** Shows a run while it takes place. */
 export interface Watcher {
-  readonly progress?: Progress
+  readonly progress?: RunProgress
   /** Stops the deterministic machine for a look inside, or shows how its snapshot is made. */
   readonly machine?: MachineOptions
+}
+
+/** Hears about every run of an executor, from the process in which it takes place. */
+export interface RunObserver {
+  onStart(job: Job): void
+  /** Gets faults and observations, but no operations of clients. A run in memory sends none. */
+  onEvent(job: Job, event: HistoryEvent): void
+  onEnd(job: Job, result: RunResult): void
 }
 
 /** A run to execute. It is plain data, and may cross processes and machines. */

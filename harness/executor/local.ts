@@ -12,6 +12,7 @@ import {
   type ExecutorOptions,
   failedResult,
   type Job,
+  type RunObserver,
   type RunResult,
   type Watcher,
 } from './executor.ts'
@@ -26,6 +27,8 @@ export interface LocalOptions extends ExecutorOptions {
   readonly jobs?: number | undefined
   /** A run that takes longer is lost, ms; absent: far longer than usual for its backend. */
   readonly deadlineMs?: number | undefined
+  /** With an observer, every run takes place in a child process, which can be killed. */
+  readonly observer?: RunObserver | undefined
 }
 
 export class LocalExecutor implements Executor {
@@ -57,13 +60,17 @@ export class LocalExecutor implements Executor {
     setMaxListeners(0, signal)
     return this.slots.get(cluster)!.use(1, async () => {
       if (signal.aborted) return failedResult(job, INTERRUPTION)
+      const { observer } = this.options
       // The commands of faults on hosts may ask for a password on the terminal.
-      const isHere = (watcher !== undefined || cluster === 'hosts') && job.commit === undefined
-      return isHere
-        ? this.here.run(job, { ...watcher, ...options, signal })
-        : this.runInChild(job, options, signal).catch((error: unknown) =>
-            failedResult(job, classifyError(error)),
-          )
+      const needsTerminal = watcher !== undefined || cluster === 'hosts'
+      if (needsTerminal && job.commit === undefined && observer === undefined)
+        return this.here.run(job, { ...watcher, ...options, signal })
+      observer?.onStart(job)
+      const result = await this.runInChild(job, options, signal).catch((error: unknown) =>
+        failedResult(job, classifyError(error)),
+      )
+      observer?.onEnd(job, result)
+      return result
     })
   }
 
@@ -101,7 +108,8 @@ export class LocalExecutor implements Executor {
     signal.throwIfAborted()
     let runner = this.idle.pop()
     while (runner?.isUsable === false) runner = this.idle.pop()
-    runner ??= new Runner({ cwd, printLine: this.options.printLine })
+    const { printLine, observer } = this.options
+    runner ??= new Runner({ cwd, printLine, observer })
     this.runners.add(runner)
     const result = await runner.run(job, options, signal, deadlineMs)
     if (runner.isUsable) this.idle.push(runner)

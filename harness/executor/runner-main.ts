@@ -2,20 +2,26 @@
  * A child process of the local executor, which executes one job at a time. If its parent dies, it heals the faults of
  * its run, removes its containers and ends.
  */
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { classifyError } from '../classify-error.ts'
 import { Interrupted } from '../errors.ts'
 import { guardOutput } from '../output-guard.ts'
 import { oneAtATime, succeeds } from '../promises.ts'
+import type { RunProgress } from '../run/progress.ts'
 import { hasAbortedRun, passToRuns } from '../uncaught.ts'
 import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
 import { JobRunner } from './job-runner.ts'
 
 /** `interrupt` ends the current run; `close` also ends the process. */
-export type ToRunner = ({ readonly job: Job } & ExecutorOptions) | 'interrupt' | 'close'
+export type ToRunner =
+  | ({ readonly job: Job; readonly isObserved: boolean } & ExecutorOptions)
+  | 'interrupt'
+  | 'close'
 
 /** `isLast`: the process ends, because its state is unknown after an uncaught error. */
 export type FromRunner =
   | { readonly line: string }
+  | { readonly event: HistoryEvent }
   | { readonly result: RunResult; readonly isLast?: true }
 
 // Standard error is the parent's.
@@ -28,6 +34,14 @@ let current: { readonly job: Job; readonly interrupt: AbortController } | undefi
 /** Never rejects: the parent may be gone. */
 const send = (message: FromRunner): Promise<unknown> =>
   new Promise((sent) => process.send!(message, sent))
+
+/** Passes progress to the parent's observer. Operations are too many for that. */
+const progress: RunProgress = {
+  printLine: (line) => void send({ line }),
+  handleEvent: (event) => void (event.process === 'nemesis' && send({ event })),
+  start: () => {},
+  stop: () => {},
+}
 
 /** Ends the whole process group: neither a driver's socket nor a program of the run may keep it alive. */
 const end = (): void => void process.kill(-process.pid, 'SIGKILL')
@@ -42,12 +56,17 @@ const close = (): void => {
 process.on('message', (message: ToRunner) => {
   if (message === 'interrupt') return interrupt()
   if (message === 'close') return close()
-  const { job, ...options } = message
+  const { job, isObserved, ...options } = message
   current = { job, interrupt: new AbortController() }
   const { signal } = current.interrupt
-  const machine = { progress: (line: string) => void send({ line }) }
+  const machine = { progress: progress.printLine }
   void inTurn(async () => {
-    const result = await runner.run(job, { ...options, signal, machine })
+    const result = await runner.run(job, {
+      ...options,
+      signal,
+      machine,
+      ...(isObserved && { progress }),
+    })
     await send(hasAbortedRun() ? { result, isLast: true } : { result })
   })
 })

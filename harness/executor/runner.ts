@@ -6,7 +6,13 @@ import { duration } from '../../results/report/text.ts'
 import { monotonicMs } from '../clock.ts'
 import { failuresOf } from '../errors.ts'
 import { backends } from '../run/backends.ts'
-import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
+import {
+  type ExecutorOptions,
+  failedResult,
+  type Job,
+  type RunObserver,
+  type RunResult,
+} from './executor.ts'
 import type { FromRunner, ToRunner } from './runner-main.ts'
 
 /** Time for healing faults and removing containers, ms. A simulation has nothing to clean up. */
@@ -16,6 +22,7 @@ export interface RunnerOptions {
   /** The working directory of the runs; absent: that of this process. */
   readonly cwd?: string | undefined
   readonly printLine?: ((line: string) => void) | undefined
+  readonly observer?: RunObserver | undefined
 }
 
 export class Runner {
@@ -27,8 +34,11 @@ export class Runner {
   private readonly ended: Promise<string>
   private graceMs = GRACE_MS.simulated
   private settle: ((result: RunResult) => void) | undefined
+  private job: Job | undefined
+  private readonly isObserved: boolean
 
-  constructor({ cwd, printLine }: RunnerOptions) {
+  constructor({ cwd, printLine, observer }: RunnerOptions) {
+    this.isObserved = observer !== undefined
     this.child = fork(fileURLToPath(new URL('./runner-main.js', import.meta.url)), {
       cwd,
       // Its own process group: Ctrl-C reaches the parent alone, and one signal ends everything that a run started.
@@ -38,6 +48,7 @@ export class Runner {
     })
     this.child.on('message', (message: FromRunner) => {
       if ('line' in message) return printLine?.(message.line)
+      if ('event' in message) return observer?.onEvent(this.job!, message.event)
       if (message.isLast) this.noteCrash()
       this.settle?.(message.result)
     })
@@ -70,7 +81,9 @@ export class Runner {
     const message = `the run did not end within ${duration(deadlineMs)}`
     const timer = setTimeout(() => stop({ code: 'run-timeout', message }), deadlineMs)
     signal.addEventListener('abort', interrupt)
-    const ending = await this.sendJob({ job, store: options.store, limits: options.limits })
+    this.job = job
+    const { store, limits } = options
+    const ending = await this.sendJob({ job, store, limits, isObserved: this.isObserved })
     signal.removeEventListener('abort', interrupt)
     clearTimeout(timer)
     clearTimeout(killer)

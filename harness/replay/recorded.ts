@@ -36,8 +36,8 @@ export interface Changes {
 
 /** The code that the user names on the command line. It takes the place of the code that the run names. */
 export interface NamedCode {
-  /** The command without that code, for the message that asks for it. */
-  readonly command: string
+  /** The command without that code, for the message that asks for it; absent if there is no command line. */
+  readonly command?: string
   /** A program is described together with the run's workload. */
   readonly system?: (workload: string) => UserSystem
   readonly workload?: string

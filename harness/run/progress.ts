@@ -10,6 +10,9 @@ import { writeUnguarded } from '../output-guard.ts'
 
 const STATUS_MS = { terminal: 250, plain: 10_000 }
 
+/** What a run tells while it takes place. */
+export type RunProgress = Pick<Progress, 'printLine' | 'start' | 'stop' | 'handleEvent'>
+
 export class Progress {
   private readonly terminal = process.stderr.isTTY === true
   private readonly begun = monotonicMs()

@@ -32,7 +32,7 @@ import { maskSecrets } from '../secrets.ts'
 import { type Uncaught, withUncaught } from '../uncaught.ts'
 import { cleanLogs, withCleanEvents } from './clean-records.ts'
 import type { RunContext } from './context.ts'
-import type { Progress } from './progress.ts'
+import type { RunProgress } from './progress.ts'
 import { revealOptions } from './secret-options.ts'
 import { TestRun } from './test-run.ts'
 
@@ -68,7 +68,7 @@ export interface RunOptions {
   readonly reportMode: ReportMode
   readonly withActivity: boolean
   readonly onViolation?: OnViolation | undefined
-  readonly progress: Progress
+  readonly progress: RunProgress
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
 }

@@ -8,12 +8,12 @@ import { messageOf } from '../errors.ts'
 import { follow } from '../judge/growing/follow.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { withReasons } from '../judge/record.ts'
-import type { Progress } from './progress.ts'
+import type { RunProgress } from './progress.ts'
 
 export interface StopContext {
   readonly folder: string
   readonly limits: CheckLimits
-  readonly progress: Progress
+  readonly progress: RunProgress
   readonly stop: (anomaly: string) => void
 }
 

@@ -1,7 +1,7 @@
-/** How `schism hunt` and `schism shrink` print a minimized run. */
-import { describeShare } from '../../results/violation-share.ts'
-import type { Minimized } from '../minimize/minimize.ts'
-import { describeSize } from '../minimize/size.ts'
+/** Describes the minimized run of a hunt or of `shrink`. */
+import { describeShare } from '../../../results/violation-share.ts'
+import type { Minimized } from '../../minimize/minimize.ts'
+import { describeSize } from '../../minimize/size.ts'
 
 export const describeMinimized = ({ report, record, repeated, savedTo }: Minimized): string =>
   [

@@ -1,0 +1,116 @@
+/** What a test and a replay share: they execute some runs, and describe the worst. */
+import { outcomes, type Reason } from '../../../results/outcome.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import {
+  describeShare,
+  type ViolationShare,
+  withInterval,
+} from '../../../results/violation-share.ts'
+import { monotonicMs } from '../../clock.ts'
+import { describeResult, type Executor, type Job, type RunResult } from '../../executor/executor.ts'
+import { measureReproduction } from '../../executor/reproduction.ts'
+import { concludeRuns, type Summary } from '../../judge/conclusions.ts'
+import { type CommandContext, type Execution, withExecution } from './execution.ts'
+
+export interface Batch {
+  readonly command: 'test' | 'replay'
+  /** The first of the runs. */
+  readonly run: RunRecord
+  readonly jobs: Iterable<Job>
+  readonly count: number
+  /** No run starts after this time, ms; absent: no limit. */
+  readonly budgetMs: number | undefined
+  /** Whether all runs are the same by construction, so that their share of violations says nothing. */
+  readonly isExact?: boolean
+  /** Looks at all results: adds lines, fields of the JSON document, and reasons. */
+  readonly review?: (results: readonly RunResult[]) => Review
+}
+
+export interface Review {
+  readonly lines: readonly string[]
+  readonly json: object
+  readonly reasons: readonly Reason[]
+}
+
+export interface BatchResult {
+  readonly summary: Summary
+  /** Ordered by seed. */
+  readonly results: readonly (RunResult & { readonly seed: number })[]
+  readonly worst: RunResult | undefined
+  /** The share of violations, if there are several runs that may differ. */
+  readonly repeated: ViolationShare | undefined
+  /** The report of the worst run, and what all runs show together; absent if that run has no report. */
+  readonly text: string | undefined
+  /** What went wrong and is not in the text, one line each. */
+  readonly problems: readonly string[]
+  /** The fields that the review adds to the JSON document. */
+  readonly json: object
+}
+
+/** @throws UsageError, StoreError before any run starts */
+export const executeBatch = async (batch: Batch, context: CommandContext): Promise<BatchResult> => {
+  const { command, run, count } = batch
+  const { signal } = context
+  const session = { title: `schism ${command} ${run.system}`, runs: [run] }
+  const { results, share } = await withExecution(context, session, (execution) =>
+    execute(batch, execution, context),
+  )
+  const { lines = [], json = {}, reasons = [] } = batch.review?.(results) ?? {}
+  const message = `ran ${results.length} of ${count} runs${signal.aborted ? '' : ' before the time limit (--budget)'}`
+  const missing: Reason[] =
+    results.length < count && results.every((one) => one.run)
+      ? [{ code: signal.aborted ? 'interrupted' : 'not-run', message }]
+      : []
+  const verdicts = results.map(({ verdict }) => verdict)
+  const summary = concludeRuns(verdicts, run.expect, [...reasons, ...missing])
+  const worst = outcomes.flatMap((one) =>
+    results.filter(({ verdict }) => verdict.outcome === one),
+  )[0]
+  const repeated = count > 1 && !batch.isExact ? withInterval(share) : undefined
+  const unjudged = share.unjudged > 0 ? `; ${share.unjudged} more have no verdict` : ''
+  const more = [...(repeated ? [describeShare(repeated) + unjudged] : []), ...lines]
+  const text =
+    worst?.report &&
+    [
+      worst.report.text,
+      ...(more.length > 0 ? ['', ...more] : []),
+      ...(summary.expected === undefined ? [] : [summary.expected]),
+    ].join('\n')
+  const problems = [
+    ...(worst && !worst.report ? [describeResult(worst)] : []),
+    ...[...reasons, ...missing].map((reason) => reason.message),
+  ]
+  return { summary, results, worst, repeated, text, problems, json }
+}
+
+/** One run at a time is shown live. Of several, only the outcomes are. */
+const execute = async (
+  { run, jobs, count, budgetMs = Number.POSITIVE_INFINITY }: Batch,
+  { executor, queue }: Execution,
+  { progress, printLine, signal }: CommandContext,
+) => {
+  const isAlone = queue === undefined && (count === 1 || executor.concurrency(run.cluster) === 1)
+  const live: Pick<Executor, 'run' | 'backlog'> | undefined = progress && {
+    backlog: () => 1,
+    run: (job, signal) => {
+      printLine(`seed ${job.spec.seed}`)
+      return executor.run(job, signal, { progress })
+    },
+  }
+  const end = monotonicMs() + budgetMs
+  queue?.withdrawAfter(budgetMs)
+  const ended: BatchResult['results'][number][] = []
+  const share = await measureReproduction({
+    executor: isAlone && live ? live : executor,
+    jobs,
+    // A run that cannot even start would fail again.
+    isEnough: () => monotonicMs() >= end || ended.some((result) => result.run === undefined),
+    onResult: (result, { spec: { seed } }) => {
+      ended.push({ ...result, seed })
+      if (count > 1)
+        printLine(`run ${ended.length} of ${count}, seed ${seed}: ${result.verdict.outcome}`)
+    },
+    signal,
+  })
+  return { share, results: ended.sort((a, b) => a.seed - b.seed) }
+}

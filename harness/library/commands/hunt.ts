@@ -1,0 +1,89 @@
+/** A hunt executes many seeded runs until one breaks the promise, and minimizes that run. */
+import chalk from 'chalk'
+import { classifyError } from '../../classify-error.ts'
+import { monotonicMs } from '../../clock.ts'
+import { messageOf, UsageError } from '../../errors.ts'
+import { chooseBySeed, chooseGuided } from '../../hunt/choosers.ts'
+import { describeCounts, describeCoverage } from '../../hunt/coverage.ts'
+import type { Hunt } from '../../hunt/draw.ts'
+import { type HuntResult, runHunt } from '../../hunt/hunt.ts'
+import type { Minimized } from '../../minimize/minimize.ts'
+import type { CommandContext } from './execution.ts'
+import { describeMinimized } from './minimized.ts'
+import { type HuntRequest, type OpenedHunt, withHunt } from './open-hunt.ts'
+import { parseSeeds } from './ranges.ts'
+
+const PROGRESS_MS = 5000
+
+export interface SingleHuntRequest extends HuntRequest {
+  /** A range such as `1..1000`, each seed of which draws one run. */
+  readonly seeds?: string | undefined
+  /** Whether to continue after a violation. */
+  readonly all?: boolean | undefined
+  /** Called when the request has proved valid, before the first run. */
+  readonly onStart?: () => void
+}
+
+export interface Hunted extends HuntResult {
+  readonly hunt: Hunt
+  /** Absent without a violation, and if the minimized run could not be stored. */
+  readonly minimized: Minimized | undefined
+}
+
+/** @throws UsageError, StoreError, EnvironmentError before any run starts */
+export const executeHunt = async (
+  request: SingleHuntRequest,
+  context: CommandContext,
+): Promise<Hunted> => {
+  const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
+  const { seed = 1, expect } = request.parameters
+  if (seeds && (request.runs ?? request.parameters.seed) !== undefined)
+    throw new UsageError(`--seeds: cannot be combined with --${request.runs ? 'runs' : 'seed'}`)
+  const runs = seeds?.count ?? request.runs
+  return withHunt('hunt', { ...request, runs }, context, async (opened) => {
+    const { hunt, catalog, printLine } = opened
+    request.onStart?.()
+    let printedAt = monotonicMs()
+    const hunted = await runHunt({
+      ...opened,
+      chooser: seeds ? chooseBySeed(hunt, seeds.first, catalog) : chooseGuided(hunt, seed, catalog),
+      until: request.all ? 'end' : 'violation',
+      expect,
+      onProgress: (coverage) => {
+        if (monotonicMs() - printedAt < PROGRESS_MS) return
+        printedAt = monotonicMs()
+        printLine(describeCounts(coverage))
+      },
+    })
+    return { ...hunted, hunt, minimized: await minimizeFound(hunted, opened, context) }
+  })
+}
+
+/** The violation counts, also if its minimized run cannot be stored. */
+const minimizeFound = async (
+  { coverage, violation }: HuntResult,
+  opened: OpenedHunt,
+  { onMinimize, warn }: CommandContext,
+): Promise<Minimized | undefined> => {
+  opened.queue?.withdrawAfter(opened.shrinkMs)
+  if (violation === undefined) return undefined
+  onMinimize?.(violation)
+  const effort = { runs: coverage.runs.length, tookMs: coverage.tookMs }
+  return opened.minimize(violation, effort, opened.shrinkMs).catch((error: unknown) => {
+    if (classifyError(error).code === 'bug') throw error
+    warn(`seed ${violation.run.seed} shows ${violation.anomaly.summary}, but ${messageOf(error)}`)
+    return undefined
+  })
+}
+
+/** Describes the minimized run, if any, the coverage of the hunt, and why it is not valid. */
+export const describeHunted = ({ coverage, summary, minimized }: Hunted): string =>
+  [
+    ...(minimized === undefined ? [] : [describeMinimized(minimized)]),
+    describeCounts(coverage),
+    ...describeCoverage(coverage),
+    ...summary.reasons
+      .filter(({ code }) => code !== 'not-reproduced')
+      .map(({ message }) => chalk.yellow(message)),
+    ...(summary.expected === undefined ? [] : [summary.expected]),
+  ].join('\n')

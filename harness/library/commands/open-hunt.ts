@@ -1,0 +1,127 @@
+/** What a hunt and a campaign share: they plan their search, open its executor, and minimize in the same way. */
+import { nameFiles } from '../../run/own-files.ts'
+import { resolve } from 'node:path'
+import { defined } from '../../../results/defined.ts'
+import type { Catalog } from '../../catalog.ts'
+import { monotonicMs } from '../../clock.ts'
+import { EnvironmentError } from '../../errors.ts'
+import { drawRun, drawSmallerRuns, type Hunt } from '../../hunt/draw.ts'
+import type { SearchOptions } from '../../hunt/search.ts'
+import type { Effort } from '../../minimize/finding.ts'
+import { type Minimized, minimize } from '../../minimize/minimize.ts'
+import type { Violation } from '../../minimize/violation.ts'
+import { backends } from '../../run/backends.ts'
+import { nameWorkload } from '../../run/plan.ts'
+import { nameSchedule } from '../../run/request.ts'
+import { hideOptions } from '../../run/secret-options.ts'
+import { chooseCluster, type ResolvedSystem } from '../../user-systems/resolve.ts'
+import { type CommandContext, type Execution, withExecution } from './execution.ts'
+import { loadGivenSystem, type SystemRequest } from './system.ts'
+
+export interface OpenedHunt extends SearchOptions, Execution {
+  readonly executor: Execution['executor']
+  readonly hunt: Hunt
+  readonly catalog: Catalog
+  readonly store: string
+  /** The time limit for minimizing, ms. */
+  readonly shrinkMs: number
+  minimize(violation: Violation, effort: Effort, limitMs: number): Promise<Minimized>
+}
+
+export interface HuntRequest extends SystemRequest {
+  /** Absent: until the time is over. */
+  readonly runs?: number | undefined
+  /** The time limits of the search and of minimizing, ms; absent: as usual for the backend. */
+  readonly budgetMs?: number | undefined
+  readonly shrinkMs?: number | undefined
+  /** A folder of findings to which to add the minimized run. */
+  readonly keep?: string | undefined
+}
+
+/** Gives the hunt to `use`. @throws UsageError before any run starts */
+export const withHunt = async <T>(
+  command: 'hunt' | 'campaign',
+  request: HuntRequest,
+  context: CommandContext,
+  use: (opened: OpenedHunt) => Promise<T>,
+): Promise<T> => {
+  const { runs: maxRuns, keep } = request
+  const { store, printLine, signal } = context
+  const found = await loadGivenSystem(request)
+  const { catalog } = found
+  const open = await specifyHunt(request, found)
+  const { cluster } = open
+  const backend = backends[cluster]
+  const allMs = request.budgetMs ?? (maxRuns === undefined ? backend.hunt.budgetMs : Infinity)
+  const session = { title: `schism ${command} ${open.system}`, runs: [open] }
+  return withExecution(context, session, async (execution) => {
+    const begun = monotonicMs()
+    execution.queue?.withdrawAfter(allMs)
+    const abilities = await findHuntAbilities(open, found, execution, signal)
+    const hunt = { ...open, ...defined({ abilities }) }
+    // Reports an impossible hunt before any run starts.
+    drawRun(hunt, 1, catalog)
+    for (const remark of found.remarks) printLine(remark)
+    return use({
+      ...execution,
+      hunt,
+      cluster,
+      catalog,
+      store,
+      printLine,
+      signal,
+      maxRuns: maxRuns ?? Infinity,
+      budgetMs: allMs - (monotonicMs() - begun),
+      shrinkMs: request.shrinkMs ?? backend.hunt.shrinkMs,
+      minimize: (violation, effort, limitMs) =>
+        minimize(violation, {
+          executor: backend.isInMemory ? execution.local : execution.executor,
+          catalog,
+          limitMs,
+          effort,
+          similarRuns: drawSmallerRuns(hunt, violation.run, catalog),
+          findings: keep && resolve(keep),
+          printLine,
+          signal,
+        }),
+    })
+  })
+}
+
+const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise<Hunt> => {
+  const { seed: _, cluster: asked, workload, ...parameters } = request.parameters
+  const { planFile, options } = request
+  nameSchedule(planFile, parameters)
+  const cluster = await chooseCluster(found, asked, () => true)
+  const name = workload && nameWorkload(workload, found.catalog)
+  return {
+    ...found.spec,
+    timeLimitS: backends[cluster].hunt.timeLimitS,
+    ...nameFiles(parameters, found.catalog),
+    ...defined({
+      planFile,
+      workload: name,
+      workloadFile: found.catalog.workloads.get(name ?? '')?.file,
+    }),
+    cluster,
+    options: hideOptions({ ...found.spec, workload: name, options }, found.catalog).options,
+  }
+}
+
+/** Undefined in the simulation. @throws EnvironmentError if neither this machine nor a worker has containers */
+const findHuntAbilities = async (
+  { cluster, faults }: Hunt,
+  found: ResolvedSystem,
+  { queue }: Execution,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> => {
+  if (cluster === 'sim') return undefined
+  const ofWorkers = cluster === 'docker' ? await queue?.awaitAbilities(signal) : undefined
+  signal.throwIfAborted()
+  if (ofWorkers?.length === 0)
+    throw new EnvironmentError('no worker that can run containers has joined within the budget')
+  if (cluster === 'docker' && queue === undefined)
+    await (await import('../../cluster/docker/require-engine.ts')).requireEngine()
+  const { findAbilities } = await import('../../hunt/abilities.ts')
+  return findAbilities(found, cluster, faults !== undefined, ofWorkers)
+}

@@ -1,0 +1,68 @@
+/** Plans the runs that repeat a recorded run, a finding or a known bug. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { defined } from '../../../results/defined.ts'
+import { outcomeOfReason, type Reason } from '../../../results/outcome.ts'
+import { files } from '../../../results/store.ts'
+import { UsageError } from '../../errors.ts'
+import type { Job, RunResult } from '../../executor/executor.ts'
+import { withSeeds } from '../../executor/reproduction.ts'
+import { describeDivergence } from '../../replay/divergence.ts'
+import type { Recorded } from '../../replay/recorded.ts'
+import { backends } from '../../run/backends.ts'
+import type { Batch, Review } from './batch.ts'
+import { parseSeeds } from './ranges.ts'
+
+export interface ReplayRequest {
+  /** The types of the expected anomalies, as in the parameters of a run. */
+  readonly expect?: string | undefined
+  /** How often to repeat the run with its own seed; absent: once. */
+  readonly runs?: number | undefined
+  /** A range such as `1..100`: the same schedule with each of these seeds. */
+  readonly seeds?: string | undefined
+  readonly budgetMs?: number | undefined
+}
+
+/** @throws UsageError */
+export const planReplay = (recorded: Recorded, request: ReplayRequest): Batch => {
+  const { expect, runs, budgetMs } = request
+  const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
+  if (seeds && runs !== undefined) throw new UsageError('--runs: cannot be combined with --seeds')
+  const run = { ...recorded.run, ...defined({ expect }) }
+  const job: Job = { spec: run, keep: 'always' }
+  const count = seeds?.count ?? runs ?? 1
+  const isExact = backends[run.cluster].isDeterministic && seeds === undefined
+  return {
+    command: 'replay',
+    run,
+    jobs: seeds
+      ? withSeeds({ ...job, spec: { ...run, seed: seeds.first } }, count)
+      : Array<Job>(count).fill(job),
+    count,
+    budgetMs,
+    isExact,
+    ...(isExact && { review: (results) => compareHistories(recorded, results) }),
+  }
+}
+
+/** On a deterministic backend, all replays must give one history. It is the recorded one unless the code has changed. */
+const compareHistories = (recorded: Recorded, results: readonly RunResult[]): Review => {
+  // A replay that failed or was interrupted has no history to compare.
+  const ended = results.filter(
+    ({ verdict, folder }) =>
+      folder !== undefined && verdict.reasons.every((one) => outcomeOfReason(one) === 'unknown'),
+  )
+  const { folder, isChanged } = recorded
+  const hasHistory = folder !== undefined && !isChanged && existsSync(join(folder, files.history))
+  const findDifferences = (from: string | undefined) =>
+    ended.flatMap((one) => describeDivergence(recorded.run, from!, one) ?? [])
+  const differences = findDifferences(hasHistory ? folder : ended[0]?.folder)
+  const identical = ended.length - differences.length
+  const total = `${identical} of ${ended.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`
+  const inexact: Reason = { code: 'infrastructure', message: 'the replays differ from each other' }
+  return {
+    lines: [...(ended.length > (hasHistory ? 0 : 1) ? [total] : []), ...differences.slice(0, 1)],
+    json: { identical },
+    reasons: findDifferences(ended[0]?.folder).length > 0 ? [inexact] : [],
+  }
+}

@@ -1,0 +1,143 @@
+/** Minimizes the violation of any recorded run, and stores the smallest run as a finding. */
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { readJson } from '../../../results/archive/read-json.ts'
+import { defined } from '../../../results/defined.ts'
+import {
+  type Conclusion,
+  conclude,
+  concludeWith,
+  INTERRUPTION,
+  VIOLATION,
+} from '../../../results/outcome.ts'
+import { readRun } from '../../../results/read-run.ts'
+import { counted } from '../../../results/report/text.ts'
+import { executedSchedule } from '../../../results/schedule.ts'
+import { EXECUTED, files } from '../../../results/store.ts'
+import { monotonicMs } from '../../clock.ts'
+import { UsageError } from '../../errors.ts'
+import { describeResult, type RunResult } from '../../executor/executor.ts'
+import { judgeRun } from '../../judge/judge.ts'
+import type { CheckLimits } from '../../judge/limits.ts'
+import { ExecutedCandidates, type Minimized, minimize } from '../../minimize/minimize.ts'
+import { withNextSeeds } from '../../minimize/minimizer.ts'
+import { findViolation, type Violation } from '../../minimize/violation.ts'
+import { listNearbyRuns } from '../../replay/nearby-runs.ts'
+import type { Recorded } from '../../replay/recorded.ts'
+import { backends } from '../../run/backends.ts'
+import { type CommandContext, withExecution } from './execution.ts'
+import { describeMinimized } from './minimized.ts'
+import type { HuntRequest } from './open-hunt.ts'
+
+export interface Shrunk {
+  readonly conclusion: Conclusion
+  /** The runs that it took to see the violation again. */
+  readonly runs: number
+  /** Absent if no run showed the violation. */
+  readonly minimized?: Minimized
+}
+
+/** @throws UsageError if the run has no violation; StoreError, EnvironmentError if the result cannot be stored */
+export const executeShrink = async (
+  recorded: Recorded,
+  { budgetMs, shrinkMs, keep }: Pick<HuntRequest, 'budgetMs' | 'shrinkMs' | 'keep'>,
+  context: CommandContext,
+): Promise<Shrunk> => {
+  const { run, found, anomaly } = recorded
+  const { limits, printLine, signal } = context
+  if (anomaly === undefined)
+    throw new UsageError(
+      `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
+    )
+  const { hunt, isInMemory } = backends[run.cluster]
+  const session = { title: `schism shrink ${run.system}`, runs: [run] }
+  return withExecution(context, session, async (execution) => {
+    const executor = isInMemory ? execution.local : execution.executor
+    const begun = monotonicMs()
+    const end = begun + (budgetMs ?? hunt.budgetMs)
+    const options = { executor, catalog: found.catalog, printLine, signal }
+    const stored = await readViolation(recorded, anomaly, limits)
+    const { first, runs, last } =
+      stored && !recorded.isChanged
+        ? { first: stored, runs: 0, last: undefined }
+        : await searchViolation(recorded, stored, { ...options, anomaly, end })
+    if (first === undefined)
+      return { conclusion: concludeMissing(anomaly, runs, last, signal), runs }
+    context.onMinimize?.(first)
+    const minimized = await minimize(first, {
+      ...options,
+      limitMs: shrinkMs ?? hunt.shrinkMs,
+      effort: { runs, tookMs: monotonicMs() - begun },
+      findings: keep && resolve(keep),
+    })
+    return { conclusion: VIOLATION, runs, minimized }
+  })
+}
+
+export const describeShrunk = ({ conclusion, minimized }: Shrunk): string =>
+  minimized === undefined ? conclusion.reasons[0]!.message : describeMinimized(minimized)
+
+/** The violation in the stored files. A simulation is quicker to repeat, which also shows that it still fails. */
+const readViolation = async (
+  { folder, cluster, run: trusted }: Recorded,
+  anomaly: string,
+  limits: CheckLimits,
+): Promise<Violation | undefined> => {
+  if (folder === undefined || backends[cluster].isInMemory) return undefined
+  if (![files.run, files.history, EXECUTED].every((name) => existsSync(join(folder, name))))
+    return undefined
+  const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
+  const executed = readJson(join(folder, EXECUTED), executedSchedule)
+  // The minimizer executes variants of this run. Beside a finding, nobody has checked the code that run.json names.
+  const { id, startedAt, clockOrigin, environment } = readRun(folder)
+  const run = { ...trusted, id, startedAt, environment, ...defined({ clockOrigin }) }
+  return findViolation({ ...judged, folder, run, executed, tookMs: 0 }, anomaly)
+}
+
+/** Runs of the same specification, each with another seed, after which the violation counts as not reproduced. */
+const ATTEMPTS = { inMemory: 48, otherwise: 5 }
+
+type SearchOptions = ConstructorParameters<typeof ExecutedCandidates>[1] & {
+  readonly anomaly: string
+  /** No run starts after this time, ms. */
+  readonly end: number
+}
+
+/** Executes the run until it shows the anomaly. The machine is so different that it gets variants of a stored run. */
+const searchViolation = async (
+  { run }: Recorded,
+  stored: Violation | undefined,
+  options: SearchOptions,
+) => {
+  const { anomaly, end, printLine } = options
+  const candidates = new ExecutedCandidates(anomaly, options)
+  const attempts = backends[run.cluster].isInMemory ? ATTEMPTS.inMemory : ATTEMPTS.otherwise
+  const isMoved = stored !== undefined && run.cluster === 'vm'
+  if (isMoved)
+    printLine(
+      `searching the machine for another ${anomaly}; in containers: ${stored.anomaly.summary}`,
+    )
+  let first: Violation | undefined
+  await candidates.execute(
+    isMoved ? listNearbyRuns({ ...stored, run }) : withNextSeeds(run, attempts),
+    () => first !== undefined || monotonicMs() >= end,
+    (_, shown) => {
+      if (shown && shown.run.seed < (first?.run.seed ?? Infinity)) first = shown
+    },
+  )
+  candidates.removeFoldersExcept(first?.result.folder ?? stored?.result.folder)
+  return { first, runs: candidates.count, last: candidates.last }
+}
+
+const concludeMissing = (
+  anomaly: string,
+  runs: number,
+  last: RunResult | undefined,
+  signal: AbortSignal,
+): Conclusion => {
+  if (signal.aborted) return conclude([INTERRUPTION])
+  if (last?.verdict.outcome === 'error') return conclude(last.verdict.reasons)
+  const why =
+    last && last.verdict.outcome !== 'valid' ? `; the last one: ${describeResult(last)}` : ''
+  return concludeWith('not-reproduced', `no ${anomaly} in ${counted(runs, 'run')}${why}`)
+}

@@ -1,0 +1,109 @@
+/**
+ * The caller's end of a call. The work takes place in another process (`main.ts`), so that drivers, the user's files,
+ * variables for secrets and uncaught errors never touch the process of the user's tests, whose timers may even be fake.
+ */
+import { fork } from 'node:child_process'
+import { relative } from 'node:path'
+import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
+import { conclude, exitCodeOf, exitCodes, INTERRUPTION } from '../../../results/outcome.ts'
+import { failuresOf, UsageError } from '../../errors.ts'
+import type { RunEvent } from './events.ts'
+import type { Ending, FromCall, ToCall } from './main.ts'
+import type { CommonOptions } from './options.ts'
+import type { Call } from './perform.ts'
+import { type Result, RunError } from './result.ts'
+
+/** How long an aborted call may take if no run has started, ms. A user's file may never finish loading. */
+const LOADING_GRACE_MS = 30_000
+
+/** @throws UsageError; RunError if the call does not pass; what `onEvent` has thrown */
+export const call = async (
+  name: Call['name'],
+  given: CommonOptions,
+  run?: unknown,
+): Promise<Result> => {
+  if (typeof given !== 'object' || given === null || given instanceof URL)
+    throw new UsageError(`${name}: expected an object with options, found ${String(given)}`)
+  const { signal, onEvent, reject, env, ...options } = given
+  const request = toPlainData(name, { name, run, options }) as Call
+  const ending = signal?.aborted ? { failure: INTERRUPTION } : await performApart(request, given)
+  const result = toResult(ending)
+  if ('failure' in ending && exitCodeOf([result]) === exitCodes.usage)
+    throw new UsageError(ending.failure.message)
+  if (result.passed || reject === false) return result
+  throw new RunError(name, result)
+}
+
+/** File URLs become relative paths, because a finding records them and must work in every checkout. */
+const toPlainData = (name: string, data: object): unknown =>
+  JSON.parse(
+    JSON.stringify(data, (key, value: unknown) => {
+      if (typeof value === 'function')
+        throw new UsageError(
+          `${name}: ${key}: found a function, which cannot reach the process of a run; name a system or a workload by the path or URL of its file`,
+        )
+      if (typeof value === 'bigint') return String(value)
+      if (typeof value !== 'string' || !value.startsWith('file://')) return value
+      const path = relative(process.cwd(), fileURLToPath(value))
+      return path.startsWith('../') ? path : `./${path}`
+    }),
+  )
+
+const toResult = (ending: Ending): Result => {
+  if ('result' in ending) return ending.result
+  const { failure } = ending
+  return { passed: false, ...conclude([failure]), anomalies: [], runs: [], text: failure.message }
+}
+
+/** Resolves when the process and those of its runs have ended: they all hold its standard error open. */
+const performApart = async (
+  request: Call,
+  { signal, onEvent, env }: CommonOptions,
+): Promise<Ending> => {
+  const child = fork(fileURLToPath(new URL('./main.js', import.meta.url)), {
+    env: { ...process.env, ...env },
+    // Ctrl-C and a test runner's signals must not end it before it has cleaned up.
+    detached: true,
+    execArgv: [],
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+  })
+  const send = (message: ToCall): void => void child.send(message, () => {})
+  const kill = (): void => void failuresOf(() => process.kill(-child.pid!, 'SIGKILL'))
+  const thrown: unknown[] = []
+  let ending: Ending | undefined
+  let hasRuns = false
+  let killer: NodeJS.Timeout | undefined
+  const abort = (): void => {
+    send('abort')
+    killer ??= setTimeout(() => hasRuns || kill(), LOADING_GRACE_MS)
+  }
+  const emit = (event: RunEvent): void => {
+    hasRuns ||= event.type === 'run-start'
+    try {
+      if (thrown.length === 0) onEvent?.(event)
+    } catch (error) {
+      thrown.push(error)
+      abort()
+    }
+  }
+  child.on('message', (message: FromCall) => {
+    if ('event' in message) emit(message.event)
+    else ending ??= message
+  })
+  for (const input of [child.stdout!, child.stderr!])
+    createInterface({ input }).on('line', (message) => emit({ type: 'output', message }))
+  // A program that a user's file has started would keep the pipes open.
+  child.on('exit', kill)
+  signal?.addEventListener('abort', abort)
+  send(request)
+  const how = await new Promise<string>((resolve) => {
+    child.on('close', (code, name) => resolve(name ?? `exit code ${code}`))
+    child.on('error', (error) => resolve(error.message))
+  })
+  signal?.removeEventListener('abort', abort)
+  clearTimeout(killer)
+  if (thrown.length > 0) throw thrown[0]
+  const message = `the process of ${request.name} ended early (${how})`
+  return ending ?? { failure: signal?.aborted ? INTERRUPTION : { code: 'run-lost', message } }
+}

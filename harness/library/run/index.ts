@@ -1,0 +1,115 @@
+/**
+ * `schism/run`: whole runs from code. Each function rejects unless it got what it was asked for, so a test that only
+ * awaits it fails for a violation, and also when there is no verdict. docs/library-runs.md is the guide.
+ */
+import { UsageError } from '../../errors.ts'
+import { call } from './call.ts'
+import type { HuntOptions, Path, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
+import type { Result } from './result.ts'
+
+export type { Outcome, Reason } from '../../../results/outcome.ts'
+export type { RunEvent } from './events.ts'
+export type {
+  CommonOptions,
+  Duration,
+  HuntOptions,
+  Path,
+  ReplayOptions,
+  ShrinkOptions,
+  TestOptions,
+} from './options.ts'
+export { type Finding, type Result, RunError } from './result.ts'
+
+/**
+ * Starts a cluster, runs clients and faults, and checks the history, as `schism test` does. The files of the run go to
+ * `store`, by default `results/runs`. Without `seed`, every call draws another one.
+ * @throws RunError with the proof and the report's path, unless all runs are valid or show the violation in `expect`
+ * @throws UsageError for an invalid option, before any run starts
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { runTest } from 'schism/run'
+ *
+ * const result = await runTest({ system: 'raft', cluster: 'sim', timeLimit: '2s', rate: 50, seed: 1 })
+ * assert.equal(result.outcome, 'valid')
+ * ```
+ */
+export const runTest = (options: TestOptions): Promise<Result> => call('runTest', options)
+
+/**
+ * Executes many runs with random workloads and faults until one breaks the promise, and minimizes that run, as `schism
+ * hunt` does. It simulates the system if it can. It ends after `runs`, `seeds` or `budget`.
+ * @throws RunError with the minimized proof, unless the hunt is valid or finds the violation in `expect`
+ * @throws UsageError for an invalid option, before any run starts
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { hunt } from 'schism/run'
+ *
+ * const result = await hunt({ system: 'raft', faults: ['kill'], timeLimit: '3s', rate: 20, seeds: '1..2', jobs: 1 })
+ * assert.equal(result.runs.length, 2)
+ * ```
+ */
+export const hunt = (options: HuntOptions): Promise<Result> => call('hunt', options)
+
+/**
+ * Removes faults, operations, clients and nodes from a run as long as its anomaly remains, as `schism shrink` does. The
+ * result has the smallest run as `finding`, also if the time is over or the call is aborted while it minimizes.
+ * @param run the result of another call, the folder of a run or a finding, or the ID of a run in the store
+ * @throws RunError if the violation does not occur again
+ * @throws UsageError if the run has no violation, or for an invalid option
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { runTest, shrink } from 'schism/run'
+ *
+ * const failed = await runTest({
+ *   system: 'raft',
+ *   options: { bug: 'RA4' },
+ *   cluster: 'sim',
+ *   timeLimit: '2s',
+ *   rate: 50,
+ *   seed: 1,
+ *   expect: 'violation',
+ * })
+ * const { finding } = await shrink(failed, { shrink: '1s', jobs: 1 })
+ * assert(finding !== undefined && finding.after.operations <= finding.before.operations)
+ * ```
+ */
+export const shrink = async (run: Result | Path, options: ShrinkOptions = {}): Promise<Result> =>
+  call('shrink', options, nameRun('shrink', run))
+
+/**
+ * Executes a run, a finding or a known bug again, as `schism replay` does. It passes if the system now keeps its
+ * promise, which makes a finding a regression test. If the run used your own system, name it again in `system`.
+ * @param run the result of another call, the folder of a run or a finding, the ID of a run in the store, or a known bug
+ * @throws RunError with the proof and the report's path, unless all runs are valid or show the violation in `expect`
+ * @throws UsageError if there is no such run, or for an invalid option
+ * @example
+ * ```ts
+ * import assert from 'node:assert'
+ * import { replay, runTest } from 'schism/run'
+ *
+ * const failed = await runTest({
+ *   system: 'raft',
+ *   options: { bug: 'RA4' },
+ *   cluster: 'sim',
+ *   timeLimit: '2s',
+ *   rate: 50,
+ *   seed: 1,
+ *   expect: 'violation',
+ * })
+ * const fixed = await replay(failed, { options: { bug: 'none' } })
+ * assert.equal(fixed.outcome, 'valid')
+ * ```
+ */
+export const replay = async (run: Result | Path, options: ReplayOptions = {}): Promise<Result> =>
+  call('replay', options, nameRun('replay', run))
+
+const nameRun = (name: string, run: Result | Path): Path => {
+  const path = typeof run === 'string' || run instanceof URL ? run : (run?.finding ?? run)?.folder
+  if (path) return path
+  throw new UsageError(
+    `${name}: expected the path of a run or a finding, or a result that has a folder, as its first argument`,
+  )
+}

@@ -1,0 +1,45 @@
+/**
+ * The process of one call of `schism/run`. It loads the user's files and plans the runs, which take place in the
+ * executor's processes. If the caller dies, it aborts the call, and so leaves no faults or containers.
+ */
+import type { Reason } from '../../../results/outcome.ts'
+import { classifyError } from '../../classify-error.ts'
+import { Interrupted } from '../../errors.ts'
+import { cleanText, mapTexts } from '../../foreign-text.ts'
+import { guardOutput } from '../../output-guard.ts'
+import { classifyUncaught } from '../../uncaught.ts'
+import type { RunEvent } from './events.ts'
+import { observeWith } from './observe.ts'
+import { type Call, perform } from './perform.ts'
+import type { Result } from './result.ts'
+
+export type ToCall = Call | 'abort'
+export type Ending = { readonly result: Result } | { readonly failure: Reason }
+export type FromCall = { readonly event: RunEvent } | Ending
+
+guardOutput()
+
+const controller = new AbortController()
+const abort = (): void => controller.abort(new Interrupted())
+
+/** Masks secrets, as for everything that is printed. Never rejects: the caller may be gone. */
+const send = (message: FromCall): Promise<unknown> =>
+  new Promise((sent) => process.send!(mapTexts(message, cleanText), sent))
+
+/** Ends the whole process group, because a user's file may have opened a socket or started a program. */
+const endWith = (ending: Ending): void =>
+  void send(ending).then(() => process.kill(-process.pid, 'SIGKILL'))
+
+process.on('message', (message: ToCall) => {
+  if (message === 'abort') return abort()
+  const listeners = observeWith((event) => void send({ event }))
+  perform(message, { ...listeners, signal: controller.signal }).then(
+    (result) => endWith({ result }),
+    (error: unknown) => endWith({ failure: classifyError(error) }),
+  )
+})
+process.on('disconnect', abort)
+process.on('SIGTERM', abort)
+// The executor's processes clean up by themselves when this one is gone.
+process.on('uncaughtException', (error) => endWith({ failure: classifyUncaught(error) }))
+for (const output of [process.stdout, process.stderr]) output.on('error', () => {})

@@ -1,0 +1,110 @@
+/** The options of the functions in `schism/run`. `parse-options.ts` checks them. */
+import type { EntryName, ParameterName } from '../../../results/run-parameters.ts'
+import type { Written, WrittenSystem } from '../../ci/config.ts'
+import type { RunEvent } from './events.ts'
+
+/** A path, which begins at the working directory, or a file URL such as `new URL('./store.ts', import.meta.url)`. */
+export type Path = string | URL
+
+/** A text with a unit, such as `'500ms'`, `'30s'` or `'5m'`. A number is in seconds, as in `schism.config.ts`. */
+export type Duration = string | number
+
+type WithUrls<System> = {
+  readonly [Key in keyof System]: Key extends 'compose' | 'program'
+    ? System[Key] | URL
+    : System[Key]
+}
+
+/** The parameters of a run, as `schism.config.ts` has them, but with one value each. */
+type Parameters = {
+  readonly [Name in Exclude<ParameterName, 'workload' | 'faults' | 'expect'> as EntryName<Name>]?:
+    | Written<Name>
+    | undefined
+}
+
+export interface CommonOptions {
+  /** Ends the call early. It heals all faults, removes the cluster, checks the history so far and keeps its files. */
+  readonly signal?: AbortSignal | undefined
+  /** Gets progress. If it throws, the call is aborted and then rejects with that error. */
+  readonly onEvent?: ((event: RunEvent) => void) | undefined
+  /** False: resolve also if the call did not pass. You must then look at `passed` or `outcome`. Default: true. */
+  readonly reject?: boolean | undefined
+  /** The folder in which each run gets a folder. Default: `results/runs`, as on the command line. */
+  readonly store?: Path | undefined
+  /** Further environment variables, for compose files, secrets and your own files. */
+  readonly env?: Readonly<Record<string, string>> | undefined
+  /** Options of the system and the workload, such as `{ bug: 'RA3' }`. `schism list` shows them. */
+  readonly options?: Readonly<Record<string, string | number | boolean>> | undefined
+  /** No run starts after this time. Default: none for tests and replays; a search has one for each kind of cluster. */
+  readonly budget?: Duration | undefined
+  /** Runs at the same time. Default: one per core in a simulation, one with containers. */
+  readonly jobs?: number | undefined
+  /** Time limit for checking one history, after which its verdict is unknown. Default: 60 s. */
+  readonly checkTimeout?: Duration | undefined
+  /** Memory limit for checking one history, such as `'512MB'`. Default: 2 GiB. */
+  readonly memory?: string | undefined
+}
+
+interface Expecting {
+  /** Pass only if a run has a violation. `violation:lost,stale` also forbids all other anomalies. */
+  readonly expect?: 'violation' | `violation:${string}` | undefined
+}
+
+interface Seeding {
+  /** One run for each seed of a range, such as `'1..100'`. */
+  readonly seeds?: `${number}..${number}` | undefined
+}
+
+interface Minimizing {
+  /** Time limit for minimizing. Default: 60 s in a simulation, 5 minutes with containers. */
+  readonly shrink?: Duration | undefined
+  /** A folder of findings. The minimized run is also saved there, as `SYSTEM/NAME/`. */
+  readonly keep?: Path | undefined
+}
+
+interface SystemOptions extends CommonOptions, Parameters, Expecting {
+  /** A name from `schism list`, a file that exports a system, services of a compose file, a program, or hosts. */
+  readonly system: Path | WithUrls<Exclude<WrittenSystem, string>>
+  /** A name from `schism list`, or a file that exports a workload. */
+  readonly workload?: Written<'workload'> | URL | undefined
+  /** The faults of a run, such as `['partition', 'kill']`. Default: none in a test, all that work in a hunt. */
+  readonly faults?: string | readonly string[] | undefined
+  /** A file with the schedule of faults, instead of `faults` or `template`. */
+  readonly plan?: Path | undefined
+}
+
+export interface TestOptions extends SystemOptions {
+  /** The number of runs, with consecutive seeds. Default: 1. */
+  readonly runs?: number | undefined
+  /** Check the run as it goes, and end it at the first violation. */
+  readonly stopOnViolation?: boolean | undefined
+  /** After a violation, leave the containers running until `schism clean`. */
+  readonly keepCluster?: boolean | undefined
+}
+
+export interface HuntOptions extends SystemOptions, Seeding, Minimizing {
+  /** The number of runs. Default: as many as fit into the budget. */
+  readonly runs?: number | undefined
+  /** Continue after the first violation. */
+  readonly all?: boolean | undefined
+}
+
+interface RecordedOptions extends CommonOptions, Pick<Parameters, 'cluster' | 'image'> {
+  /** Your own system, if the run used one. A stored run may come from anywhere, so it cannot choose code by itself. */
+  readonly system?: SystemOptions['system'] | undefined
+  /** The file of your own workload, if the run used one; or `commands`. */
+  readonly workload?: Path | undefined
+}
+
+export interface ShrinkOptions extends RecordedOptions, Minimizing {}
+
+export interface ReplayOptions
+  extends RecordedOptions,
+    Expecting,
+    Seeding,
+    Pick<Parameters, 'version' | 'promise'> {
+  /** How often to repeat the run. Default: 1. */
+  readonly runs?: number | undefined
+  /** For a known bug: run the version that does not have it. */
+  readonly control?: boolean | undefined
+}

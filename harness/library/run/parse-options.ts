@@ -1,0 +1,104 @@
+/** Checks the options of a call, because JavaScript has no types, and gives them the form that the commands take. */
+import { z } from 'zod'
+import {
+  type OptionDeclaration,
+  type OptionValue,
+  parseOption,
+} from '../../../checkers/core/options.ts'
+import { defined } from '../../../results/defined.ts'
+import {
+  entryName,
+  type ParameterName,
+  parameterNames,
+  parseParameter,
+  type RunParameters,
+} from '../../../results/run-parameters.ts'
+import { entrySystem, parsedAs, parseSettings, plugInOptions } from '../../ci/config.ts'
+import { ranges } from '../commands/ranges.ts'
+import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
+
+/** A value may have been computed, so the message for a wrong one quotes it. */
+const written: typeof parsedAs = (parse) =>
+  parsedAs((text) => {
+    const parsed = parse(text)
+    return 'value' in parsed || text === '' ? parsed : { problem: `${parsed.problem}, found ${text}` }
+  })
+
+const within = <D extends Omit<OptionDeclaration, 'summary'>>(range: D) =>
+  written<OptionValue<D & OptionDeclaration>>((text) =>
+    parseOption({ ...range, summary: '' } as OptionDeclaration, text),
+  ).optional()
+
+const text = z.string().min(1).optional()
+const flag = z.boolean().optional()
+
+const common = {
+  store: text,
+  options: plugInOptions.default({}),
+  budget: within(ranges.timeLimit),
+  jobs: within(ranges.jobs),
+  checkTimeout: within(ranges.timeLimit),
+  memory: within(ranges.memory),
+}
+export type CommonSettings = z.output<z.ZodObject<typeof common>>
+
+const minimizing = { shrink: within(ranges.timeLimit), keep: text }
+const recorded = { ...common, system: entrySystem.optional(), workload: text }
+
+/** A list of faults is those of one run, and an empty list is none. */
+const joinList = (value: unknown): unknown =>
+  Array.isArray(value) ? value.join(',') || 'none' : value
+
+const parameterField = (name: ParameterName) => {
+  const one = written((text) => parseParameter(name, text))
+  return (name === 'faults' ? z.preprocess(joinList, one) : one).optional()
+}
+
+/** Makes the parser of a function's options, whose fields must be those of its type. */
+const parserFor =
+  <Options>(call: string) =>
+  <Fields extends { readonly [Name in keyof Options]?: z.ZodType } & z.ZodRawShape>(
+    names: readonly ParameterName[],
+    fields: Fields,
+  ) =>
+  (given: unknown) => {
+    const ofRun = Object.fromEntries(names.map((name) => [entryName(name), parameterField(name)]))
+    const all: z.ZodRawShape = { ...ofRun, ...fields }
+    const parsed = parseSettings(call, z.strictObject(all), given, () => all)
+    const { system } = parsed as { readonly system?: z.output<typeof entrySystem> }
+    const values = Object.fromEntries(names.map((name) => [name, parsed[entryName(name)]]))
+    const parameters = { ...defined({ promise: system?.promise }), ...defined(values) }
+    return {
+      ...(parsed as z.output<z.ZodObject<Fields>>),
+      parameters: parameters as Partial<RunParameters>,
+    }
+  }
+
+export const parseTestOptions = parserFor<TestOptions>('runTest')(parameterNames, {
+  ...common,
+  system: entrySystem,
+  plan: text,
+  runs: within(ranges.storedRuns),
+  stopOnViolation: flag,
+  keepCluster: flag,
+})
+
+export const parseHuntOptions = parserFor<HuntOptions>('hunt')(parameterNames, {
+  ...common,
+  ...minimizing,
+  system: entrySystem,
+  plan: text,
+  runs: within(ranges.runs),
+  seeds: text,
+  all: flag,
+})
+
+export const parseShrinkOptions = parserFor<ShrinkOptions>('shrink')(['cluster', 'image'], {
+  ...recorded,
+  ...minimizing,
+})
+
+export const parseReplayOptions = parserFor<ReplayOptions>('replay')(
+  ['cluster', 'image', 'systemVersion', 'promise', 'expect'],
+  { ...recorded, runs: within(ranges.storedRuns), seeds: text, control: flag },
+)

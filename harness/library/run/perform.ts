@@ -1,0 +1,164 @@
+/** Performs a call with the commands that the command line uses, and makes its result. */
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { defined } from '../../../results/defined.ts'
+import { conclude } from '../../../results/outcome.ts'
+import { DEFAULT_STORE, files } from '../../../results/store.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import type { Summary } from '../../judge/conclusions.ts'
+import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
+import type { Minimized } from '../../minimize/minimize.ts'
+import { findRunArgument } from '../../replay/find-run.ts'
+import { type Changes, loadRecorded, type Recorded } from '../../replay/recorded.ts'
+import { type Batch, executeBatch } from '../commands/batch.ts'
+import type { CommandContext } from '../commands/execution.ts'
+import { describeHunted, executeHunt } from '../commands/hunt.ts'
+import { planReplay } from '../commands/replay.ts'
+import { describeShrunk, executeShrink } from '../commands/shrink.ts'
+import { planTest } from '../commands/test.ts'
+import {
+  type CommonSettings,
+  parseHuntOptions,
+  parseReplayOptions,
+  parseShrinkOptions,
+  parseTestOptions,
+} from './parse-options.ts'
+import type { Result } from './result.ts'
+
+/** A call as plain data. */
+export interface Call {
+  readonly name: keyof typeof performers
+  /** The recorded run of `shrink` and `replay`. */
+  readonly run?: string
+  readonly options: unknown
+}
+
+type Listeners = Omit<CommandContext, 'store' | 'limits' | 'jobs'>
+type Performer = (given: unknown, listeners: Listeners, run: string) => Promise<Result>
+
+/** @throws UsageError, StoreError, EnvironmentError before any run starts */
+export const perform = ({ name, options, run = '' }: Call, listeners: Listeners): Promise<Result> =>
+  performers[name](options, listeners, run)
+
+const runTest: Performer = async (given, listeners) => {
+  const settings = parseTestOptions(given)
+  const { system, plan, budget } = settings
+  const context = createContext(settings, listeners)
+  const request = { ...settings, system: system.given, planFile: plan, budgetMs: budget }
+  return performBatch(await planTest(request, context), context)
+}
+
+const hunt: Performer = async (given, listeners) => {
+  const settings = parseHuntOptions(given)
+  const { system, plan, budget, shrink } = settings
+  const hunted = await executeHunt(
+    { ...settings, system: system.given, planFile: plan, budgetMs: budget, shrinkMs: shrink },
+    createContext(settings, listeners),
+  )
+  const { summary, coverage, violation, minimized } = hunted
+  const runs = coverage.runs.toSorted((a, b) => a.seed - b.seed)
+  return {
+    ...fromRuns(summary, runs),
+    ...(minimized ? fromMinimized(minimized) : fromRun(violation?.result)),
+    text: describeHunted(hunted),
+  }
+}
+
+const shrink: Performer = async (given, listeners, run) => {
+  const settings = parseShrinkOptions(given)
+  const { parameters, budget, shrink, keep } = settings
+  const context = createContext(settings, listeners)
+  const recorded = await openRecorded(run, settings, { cluster: parameters.cluster }, context)
+  const shrunk = await executeShrink(
+    recorded,
+    { budgetMs: budget, shrinkMs: shrink, keep },
+    context,
+  )
+  const { conclusion, minimized } = shrunk
+  return {
+    passed: minimized !== undefined,
+    ...conclusion,
+    runs: [],
+    ...(minimized ? fromMinimized(minimized) : fromRun(undefined)),
+    text: describeShrunk(shrunk),
+  }
+}
+
+const replay: Performer = async (given, listeners, run) => {
+  const settings = parseReplayOptions(given)
+  const { runs, seeds, budget, control = false } = settings
+  const { expect, image: _, ...changes } = settings.parameters
+  const context = createContext(settings, listeners)
+  const recorded = await openRecorded(run, settings, { ...changes, isControl: control }, context)
+  return performBatch(planReplay(recorded, { expect, runs, seeds, budgetMs: budget }), context)
+}
+
+const performers = { runTest, hunt, shrink, replay }
+
+const createContext = (settings: CommonSettings, listeners: Listeners): CommandContext => ({
+  ...listeners,
+  store: resolve(settings.store ?? DEFAULT_STORE),
+  limits: {
+    ...DEFAULT_CHECK_LIMITS,
+    ...defined({ timeoutMs: settings.checkTimeout, memoryBytes: settings.memory }),
+  },
+  jobs: settings.jobs,
+})
+
+const openRecorded = async (
+  run: string,
+  { system, workload, options, parameters }: ReturnType<typeof parseShrinkOptions>,
+  changes: Changes,
+  { store, warn }: CommandContext,
+): Promise<Recorded> => {
+  const recorded = await loadRecorded(
+    findRunArgument(store, run),
+    { ...changes, options },
+    {
+      ...defined({ workload, image: parameters.image }),
+      ...(system && { system: () => system.given }),
+    },
+  )
+  for (const line of recorded.differences) warn(`${run}: ${line}`)
+  return recorded
+}
+
+const performBatch = async (batch: Batch, context: CommandContext): Promise<Result> => {
+  const { summary, results, worst, text, problems } = await executeBatch(batch, context)
+  const runs = results.map(({ seed, verdict: { outcome } }) => ({ seed, outcome }))
+  return {
+    ...fromRuns(summary, runs),
+    ...fromRun(worst),
+    ...defined({ kept: worst?.kept }),
+    text: [...(text === undefined ? [] : [text]), ...problems].join('\n'),
+  }
+}
+
+/** With an expectation, the summary says whether it was met. The outcome must still say what the runs showed. */
+const fromRuns = (summary: Summary, runs: Result['runs']) => {
+  const reasons = summary.reasons.filter(({ code }) => code !== 'not-reproduced')
+  const hasViolation = runs.some(({ outcome }) => outcome === 'violation')
+  return {
+    passed: summary.outcome === 'valid',
+    ...conclude(reasons, hasViolation),
+    runs: runs.map(({ seed, outcome }) => ({ seed, outcome })),
+  }
+}
+
+const fromRun = (run: Pick<RunResult, 'verdict' | 'folder'> | undefined) => {
+  const { verdict, folder } = run ?? {}
+  const report = folder && join(folder, files.report)
+  return {
+    anomalies: verdict?.anomalies ?? [],
+    ...defined({ folder, report: report && existsSync(report) ? report : undefined }),
+  }
+}
+
+const fromMinimized = (minimized: Minimized) => {
+  const { folder, savedTo = folder, plan, record } = minimized
+  const { before, after } = record
+  return {
+    ...fromRun(minimized),
+    finding: { folder: savedTo, anomaly: plan.violates.anomaly, before, after },
+  }
+}
