@@ -41,7 +41,7 @@ const toPlainData = (name: string, data: object): unknown =>
     JSON.stringify(data, (key, value: unknown) => {
       if (typeof value === 'function')
         throw new UsageError(
-          `${name}: ${key}: found a function, which cannot reach the process of a run; name a system or a workload by the path or URL of its file`,
+          `${name}: ${key}: found a function, but runs take place in other processes; name your code by the path or URL of its file`,
         )
       if (typeof value === 'bigint') return String(value)
       if (typeof value !== 'string' || !value.startsWith('file://')) return value

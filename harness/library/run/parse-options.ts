@@ -21,7 +21,9 @@ import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './o
 const written: typeof parsedAs = (parse) =>
   parsedAs((text) => {
     const parsed = parse(text)
-    return 'value' in parsed || text === '' ? parsed : { problem: `${parsed.problem}, found ${text}` }
+    return 'value' in parsed || text === ''
+      ? parsed
+      : { problem: `${parsed.problem}, found ${text}` }
   })
 
 const within = <D extends Omit<OptionDeclaration, 'summary'>>(range: D) =>
