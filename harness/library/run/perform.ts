@@ -37,8 +37,16 @@ type Listeners = Omit<CommandContext, 'store' | 'limits' | 'jobs'>
 type Performer = (given: unknown, listeners: Listeners, run: string) => Promise<Result>
 
 /** @throws UsageError, StoreError, EnvironmentError before any run starts */
-export const perform = ({ name, options, run = '' }: Call, listeners: Listeners): Promise<Result> =>
-  performers[name](options, listeners, run)
+export const perform = async (call: Call, listeners: Listeners): Promise<Result> => {
+  // A warning may explain a failure, and few callers listen to events.
+  const warnings: string[] = []
+  const warn = (line: string): void => {
+    warnings.push(line)
+    listeners.warn(line)
+  }
+  const result = await performers[call.name](call.options, { ...listeners, warn }, call.run ?? '')
+  return { ...result, text: [...warnings, result.text].join('\n') }
+}
 
 const runTest: Performer = async (given, listeners) => {
   const settings = parseTestOptions(given)
