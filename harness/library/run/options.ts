@@ -35,6 +35,8 @@ export interface CommonOptions {
   readonly env?: Readonly<Record<string, string>> | undefined
   /** Options of the system and the workload, such as `{ bug: 'RA3' }`. `schism list` shows them. */
   readonly options?: Readonly<Record<string, string | number | boolean>> | undefined
+  /** Files that export your own faults, checkers, workloads or templates. A system's own file needs no mention. */
+  readonly plugIns?: readonly Path[] | undefined
   /** No run starts after this time. Default: none for tests and replays; a search has one for each kind of cluster. */
   readonly budget?: Duration | undefined
   /** Runs at the same time. Default: one per core in a simulation, one with containers. */

@@ -36,6 +36,7 @@ const flag = z.boolean().optional()
 
 const common = {
   store: text,
+  plugIns: z.array(z.string().min(1)).optional(),
   options: plugInOptions.default({}),
   budget: within(ranges.timeLimit),
   jobs: within(ranges.jobs),

@@ -115,7 +115,7 @@ const createContext = (settings: CommonSettings, listeners: Listeners): CommandC
 
 const openRecorded = async (
   run: string,
-  { system, workload, options, parameters }: ReturnType<typeof parseShrinkOptions>,
+  { system, workload, plugIns, options, parameters }: ReturnType<typeof parseShrinkOptions>,
   changes: Changes,
   { store, warn }: CommandContext,
 ): Promise<Recorded> => {
@@ -123,7 +123,7 @@ const openRecorded = async (
     findRunArgument(store, run),
     { ...changes, options },
     {
-      ...defined({ workload, image: parameters.image }),
+      ...defined({ workload, plugIns, image: parameters.image }),
       ...(system && { system: () => system.given }),
     },
   )
