@@ -78,6 +78,16 @@ export const monotonicMs = (): number => performance.now()
 export const kernelTimeNs = (): number => Number(process.hrtime.bigint())
 
 export const seconds = (s: number): number => s * 1e9
+/**
+ * Converts milliseconds to nanoseconds, the unit of generators and histories.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { milliseconds } from 'schism/generators'
+ *
+ * assert.equal(milliseconds(2), 2_000_000)
+ * ```
+ */
 export const milliseconds = (ms: number): number => ms * 1e6
 
 /**

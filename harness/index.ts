@@ -1,6 +1,7 @@
 /**
  * The package's public API: everything that a system, workload or fault imports from 'schism'. The interfaces are in
- * `plugin/`, one file per kind of plug-in. Nothing inside `harness/` imports this file.
+ * `plugin/`, one file per kind of plug-in. Nothing inside `harness/` imports this file. The build leaves exports that are
+ * marked as internal out of the package's types: they are for built-in plug-ins only.
  */
 export type { Anomaly, Checker, CheckerPlugin, Verdict } from '../checkers/core/checker.ts'
 export type { Call, Key } from '../checkers/core/history/history.ts'
@@ -13,14 +14,11 @@ export {
 } from '../checkers/shared/promises.ts'
 export type { PlannedEpisode, Schedule, Trigger } from '../results/schedule.ts'
 export type { CiOptions } from './ci/config.ts'
-export { monotonicMs } from './clock.ts'
 export { defineFault, defineSystem, defineTemplate, defineWorkload } from './define.ts'
 export { BrokenClient, DefiniteError, MalformedAnswer, Refused, UsageError } from './errors.ts'
 export { type CheckerDeclaration, defineChecker } from './judge/define-checker.ts'
 export { type ErrorName, errorCodes, isDefinite, refusal } from './node/message-errors.ts'
 export { defineSimulation, type Simulation } from './node/simulation.ts'
-export { programSpec } from './node/spec.ts'
-export { compilePattern, findPatternProblem } from './patterns.ts'
 export type * from './plugin/capabilities/abilities.ts'
 export type * from './plugin/capabilities/clocks.ts'
 export type * from './plugin/capabilities/disks.ts'
@@ -30,7 +28,8 @@ export type * from './plugin/capabilities/messages.ts'
 export type * from './plugin/capabilities/network.ts'
 export type * from './plugin/capabilities/processes.ts'
 export type * from './plugin/capabilities/resources.ts'
-export * from './plugin/capabilities/traffic.ts'
+export type * from './plugin/capabilities/traffic.ts'
+export { CLIENTS } from './plugin/capabilities/traffic.ts'
 export type * from './plugin/client.ts'
 export type * from './plugin/cluster.ts'
 export type * from './plugin/container.ts'
@@ -49,15 +48,10 @@ export type * from './plugin/workload.ts'
 export { random } from './random.ts'
 export { defineNodeFault, type NodeFault, targetsOnly } from './schedule/node-fault.ts'
 export {
-  expandNames,
-  listEnds,
-  maxTargetCount,
-  minorityOf,
   planTargets,
   resolveTargets,
   type Targets,
   targets,
-  unknownEnds,
   unknownTargets,
 } from './schedule/targets.ts'
 export {
@@ -68,3 +62,14 @@ export {
   protocolClients,
   withParts,
 } from './user-systems/parts.ts'
+
+// For built-in plug-ins only.
+
+/** @internal */
+export { monotonicMs } from './clock.ts'
+/** @internal */
+export { programSpec } from './node/spec.ts'
+/** @internal */
+export { compilePattern, findPatternProblem } from './patterns.ts'
+/** @internal */
+export { expandNames, listEnds, maxTargetCount, minorityOf, unknownEnds } from './schedule/targets.ts'

@@ -8,7 +8,16 @@ import { uniformInt } from 'pure-rand/distribution/uniformInt'
 import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus'
 import type { Random, Stream } from './plugin/random.ts'
 
-/** The random stream of a seed, which may be any whole number. */
+/**
+ * The random numbers of a seed, which may be any whole number. Plug-ins get theirs from the run; use this to test them.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { random } from 'schism'
+ *
+ * assert.equal(random(7).fork('keys').int(0, 999), random(7).fork('keys').int(0, 999))
+ * ```
+ */
 export const random = (seed: number): Random => {
   const generator = xoroshiro128plus(seed | 0)
   const int = (from: number, to: number): number => uniformInt(generator, from, to)
@@ -34,7 +43,19 @@ export const random = (seed: number): Random => {
   }
 }
 
-/** The immutable random stream of a seed. */
+/**
+ * The immutable random stream of a seed, for generators. In a workload, the seed is `random.seed` of the plan's context.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { stream } from 'schism/generators'
+ *
+ * const dice = stream(42)
+ * const [first, rest] = dice.int(1, 6)
+ * assert.equal(dice.int(1, 6)[0], first) // The next number comes from `rest`.
+ * assert.ok(rest.int(1, 6)[0] <= 6)
+ * ```
+ */
 export const stream = (seed: number): Stream => streamOf(xoroshiro128plus(seed | 0))
 
 const streamOf = (generator: ReturnType<typeof xoroshiro128plus>): Stream => ({

@@ -31,7 +31,9 @@ const sources: readonly Source[] = [...folders, 'bench', 'scripts']
   .filter((path) => /\.m?tsx?$/.test(path) && !path.startsWith('results/runs/'))
   .map((path) => {
     const text = readFileSync(join(root, path), 'utf8')
-    const imports = [...text.matchAll(importPattern)].map(([, typeOnly, from, dynamic]) => {
+    // An example in a docstring has imports too.
+    const code = text.replaceAll(/^ +\* .*$/gm, '')
+    const imports = [...code.matchAll(importPattern)].map(([, typeOnly, from, dynamic]) => {
       const target = from ?? dynamic!
       return {
         from: target.startsWith('.') ? normalize(join(dirname(path), target)) : target,

@@ -8,8 +8,8 @@ import { buildPage, pageFileNames } from '../dist/results/report/page-build.js'
 import { root } from './setup.mjs'
 
 for (const file of readdirSync(join(root, 'dist'), { recursive: true })) {
-  const stem = /^(?:packed\/)?(.*?)(?:\.d\.ts|\.js)$/.exec(file)?.[1]
-  if (stem === undefined || file.includes('/page/') || file.startsWith('browser/')) continue
+  const stem = /^(?:packed\/|types\/)?(.*?)(?:\.d\.ts|\.js)$/.exec(file)?.[1]
+  if (stem === undefined || /\/page\/|^(browser|node_modules)\//.test(file)) continue
   const hasSource = ['.ts', '.tsx'].some((ending) => existsSync(join(root, stem + ending)))
   if (!hasSource) rmSync(join(root, 'dist', file))
 }

@@ -178,20 +178,6 @@ const typesOfNames = ({ workloads, checkers, models }: Catalog): string =>
     '',
   ].join('\n')
 
-/** `package.json` exports each checker by its name, so that users need not know its folder. */
-const exportCheckers = ({ checkers }: Catalog): string => {
-  const manifest = JSON.parse(readPage('../package.json'))
-  const others = Object.entries(manifest.exports).filter(
-    ([name]) => !/^\.\/checkers\/\w/.test(name),
-  )
-  const named = [...checkers.keys()].map((name) => {
-    const file = relative(join(folder, '..'), findPlugInFile('checkers', name)!)
-    return [`./checkers/${name}`, `./dist/packed/${file.replace(/\.ts$/, '.js')}`]
-  })
-  const exports = Object.fromEntries([...others, ...named])
-  return `${JSON.stringify({ ...manifest, exports }, null, 2)}\n`
-}
-
 /** A browser cannot scan folders, and a bundler must see each import. */
 const listImports = ({ checkers, models }: Catalog): string => {
   const table = (name: string, kind: 'checkers' | 'models', names: Iterable<string>) => [
@@ -211,7 +197,6 @@ const listImports = ({ checkers, models }: Catalog): string => {
 }
 
 const wholePages: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
-  '../package.json': exportCheckers,
   '../harness/plugin/names.ts': typesOfNames,
   '../harness/judge/built-in.ts': listImports,
   '../harness/library/cluster/fault-plans.ts': typesOfPlans,

@@ -4,7 +4,7 @@ import { timeLimit } from '../harness/generators/index.ts'
 import type { OptionValues } from '../harness/index.ts'
 import { DefiniteError, type LockCall, random } from '../harness/index.ts'
 import type { Generator } from '../harness/plugin/generator.ts'
-import { simulate } from '../harness/testing/simulate.ts'
+import { simulate } from '../harness/run/simulate-calls.ts'
 import lock from './lock.ts'
 
 const defaults = Object.fromEntries(

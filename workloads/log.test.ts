@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { seconds } from '../harness/clock.ts'
 import { phases, timeLimit } from '../harness/generators/index.ts'
 import { type Generator, type LogCall, random } from '../harness/index.ts'
-import { simulate } from '../harness/testing/simulate.ts'
+import { simulate } from '../harness/run/simulate-calls.ts'
 import workload from './log.ts'
 
 type Fault = 'none' | 'loses' | 'skips' | 'hangs' | 'forgets'

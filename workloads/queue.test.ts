@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { seconds } from '../harness/clock.ts'
 import { phases, timeLimit } from '../harness/generators/index.ts'
 import { type Generator, type QueueCall, random } from '../harness/index.ts'
-import { simulate } from '../harness/testing/simulate.ts'
+import { simulate } from '../harness/run/simulate-calls.ts'
 import queue from './queue.ts'
 
 /** The verdict on a queue that loses, repeats or sometimes fails to answer one of so many messages. */

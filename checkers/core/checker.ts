@@ -96,7 +96,27 @@ export interface Limits {
 /** Limits that never end a check: for small histories and tests. */
 export const unlimited: Limits = { exceeded: () => undefined }
 
-/** Judges one history. Pure and deterministic; never throws on a well-formed history. */
+/**
+ * Judges one history. Pure and deterministic; never throws on a well-formed history.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { type Checker, History, unlimited } from 'schism/checkers'
+ *
+ * const noNegativeRead: Checker = (history) => {
+ *   const reads = [...history.operations()].filter(({ invoke, outcome }) => invoke.f === 'read' && outcome === 'ok')
+ *   if (reads.length === 0) return { valid: 'unknown', reason: 'no read succeeded' }
+ *   const wrong = reads.find(({ completion }) => !(Number(completion?.value) >= 0))
+ *   if (wrong === undefined) return { valid: true }
+ *   return { valid: false, anomalies: [{ type: 'negative', summary: 'a read was negative', ops: [wrong.invoke.index] }] }
+ * }
+ * const history = History.from([
+ *   { process: 0, type: 'invoke', f: 'read', value: null },
+ *   { process: 0, type: 'ok', f: 'read', value: -1 },
+ * ])
+ * assert.equal(noNegativeRead(history, unlimited).valid, false)
+ * ```
+ */
 export interface Checker<C extends Call = Call> {
   (history: History<C>, limits: Limits): Verdict
   /** Present where the checker holds histories against a model: that model. */

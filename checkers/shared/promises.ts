@@ -74,12 +74,29 @@ const implied = new Map<string, ReadonlySet<ConsistencyModel>>(
 
 /**
  * Whether every system that keeps `promise` also keeps `other`. False for a name that is no promise.
- * @example implies('linearizable', 'snapshot-isolation') // true
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { implies } from 'schism'
+ *
+ * assert.equal(implies('linearizable', 'sequential'), true)
+ * assert.equal(implies('eventual', 'sequential'), false)
+ * ```
  */
 export const implies = (promise: string, other: ConsistencyModel): boolean =>
   implied.get(promise)?.has(other) ?? false
 
-/** A promise and all stronger ones. */
+/**
+ * A promise and all stronger ones, for the `promises` of a workload.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { atLeast } from 'schism'
+ *
+ * assert.ok(atLeast('sequential').includes('linearizable'))
+ * assert.ok(!atLeast('sequential').includes('eventual'))
+ * ```
+ */
 export const atLeast = (promise: ConsistencyModel): readonly ConsistencyModel[] =>
   consistencyModels.filter((one) => implies(one, promise))
 

@@ -96,7 +96,6 @@ export const checkCommand = defineCommand({
       'check history.jsonl --consistency sequential,causal --json',
       'two consistency levels, output for programs',
     ],
-    ['check history.jsonl --model ./wallet-model.ts', 'with a model of your own'],
     [
       'check txns.edn --model list-append --consistency snapshot-isolation',
       'list-append transactions, as in Elle',

@@ -65,7 +65,7 @@ export const ciCommand = defineCommand({
       ...defined({ budget, unfinished, jobs, retries, again, seed, cluster }),
     }
     const shard = args.shard === undefined ? undefined : parseShard(args.shard)
-    const catalog = await loadCatalog()
+    const catalog = await loadCatalog(undefined, ['systems', 'protocols'])
     const all = await makeCases({
       source,
       config,

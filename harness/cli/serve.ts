@@ -2,7 +2,7 @@
 
 import { RunIndex } from '../../results/archive/index.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf, UsageError } from '../errors.ts'
 import { isLoopback } from '../serve/guard.ts'
 import { serve } from '../serve/server.ts'
 import { type Arguments, defineCommand, warn } from './command.ts'
@@ -58,9 +58,7 @@ async function serveRuns(
   const { host, port } = args
   const changes = args['allow-changes'] ? 'allowed' : 'refused'
   const queue = queueAddressOf(args)
-  const board =
-    queue !== undefined &&
-    (await (await import('../serve/dashboard.ts')).openDashboard(queue, warn))
+  const board = queue !== undefined && (await (await loadDashboard()).openDashboard(queue, warn))
   const served = await serve({
     ...(board && { dashboard: board.answer }),
     ...{ store, host, port, changes },
@@ -86,3 +84,11 @@ async function serveRuns(
   if (board) board.close()
   return [VALID]
 }
+
+/** Bull Board is large and rarely used, so the user installs it. */
+const loadDashboard = () =>
+  import('../serve/dashboard.ts').catch((error: NodeJS.ErrnoException) => {
+    if (!error.code?.endsWith('MODULE_NOT_FOUND')) throw error
+    const install = 'npm install @bull-board/api@9 @bull-board/express@9 bullmq@6'
+    throw new UsageError(`--queue: the dashboard is not installed; run: ${install}`)
+  })

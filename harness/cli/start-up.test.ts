@@ -52,7 +52,8 @@ test('check loads no schemas, no yargs and few files, and judges on a worker thr
 })
 
 test('a simulation with your own workload loads no drivers, and no module a second time', () => {
-  const source = "export { default } from 'schism/workloads/register'\n"
+  const source = `import { loadWorkload } from 'schism/workloads'
+    export default await loadWorkload('register')`
   writeFileSync(join(folder, 'mine.ts'), source)
   const run = ['raft', '--cluster', 'sim', '--seed', '1', '--time-limit', '1']
   const { packages, own } = listLoaded('test', ...run, '--workload', './mine.ts')

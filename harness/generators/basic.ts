@@ -11,6 +11,14 @@ export const done: Generator<never> = { step: () => finished, update: () => done
 /**
  * Calls made from a state: `next` returns a call and the state after it, or undefined when there are
  * no more. The thread that has waited longest performs each, at once.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, iterate } from 'schism/generators'
+ *
+ * const adds = iterate(1, (n) => (n > 3 ? undefined : [{ f: 'add', value: n }, n + 1]))
+ * assert.deepEqual((await dryRun(adds)).map(({ value }) => value), [1, 2, 3])
+ * ```
  */
 export const iterate = <S, C extends Call>(
   state: S,
@@ -29,7 +37,17 @@ export class Draws {
   }
 }
 
-/** Calls without end, made from a state and random numbers. */
+/**
+ * Calls without end, made from a state and random numbers: `next` returns a call and the state after it.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, iterateRandomly, stream } from 'schism/generators'
+ *
+ * const writes = iterateRandomly(stream(1), 0, (draws, n) => [{ f: 'write', key: draws.int(0, 4), value: n }, n + 1])
+ * assert.equal(new Set((await dryRun(writes)).map(({ key }) => key)).size, 5)
+ * ```
+ */
 export const iterateRandomly = <S, C extends Call>(
   stream: Stream,
   state: S,
@@ -62,14 +80,44 @@ class Iterate<S, C extends Call> implements Generator<C> {
   }
 }
 
-/** The same call again and again. */
+/**
+ * The same call again and again.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, repeat } from 'schism/generators'
+ *
+ * const calls = await dryRun(repeat({ f: 'read', value: null }), { maxCalls: 2 })
+ * assert.deepEqual(calls.map(({ f }) => f), ['read', 'read'])
+ * ```
+ */
 export const repeat = <C extends Call>(call: C): Generator<C> => iterate(0, () => [call, 0])
 
-/** One call, once. */
+/**
+ * One call, once.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, once } from 'schism/generators'
+ *
+ * assert.equal((await dryRun(once({ f: 'read', value: null }))).length, 1)
+ * ```
+ */
 export const once = <C extends Call>(call: C): Generator<C> =>
   iterate(false, (asked) => (asked ? undefined : [call, true]))
 
-/** Each generator in turn, the next when the one before is done (its calls may still be open). */
+/**
+ * Each generator in turn, the next when the one before is done (its calls may still be open).
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import type { Call } from 'schism'
+ * import { dryRun, once, sequence } from 'schism/generators'
+ *
+ * const calls = await dryRun(sequence<Call>(once({ f: 'write', value: 1 }), once({ f: 'read', value: null })))
+ * assert.deepEqual(calls.map(({ f, time }) => [f, time]), [['write', 0], ['read', 0]])
+ * ```
+ */
 export const sequence = <C extends Call>(...generators: readonly Generator<C>[]): Generator<C> => {
   const [first, ...rest] = generators
   if (first === undefined) return done

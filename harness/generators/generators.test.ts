@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Call, History } from '../../checkers/core/history/history.ts'
 import { milliseconds, seconds } from '../clock.ts'
-import { simulate } from '../testing/simulate.ts'
+import { simulate } from '../run/simulate-calls.ts'
 import {
   done,
   eachThread,

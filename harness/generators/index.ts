@@ -1,4 +1,4 @@
-/** The generators that workloads are made of. */
+/** The generators that built-in workloads are made of. `library/generators/` exports those for users. */
 
 export { milliseconds } from '../clock.ts'
 export type { Stream } from '../plugin/random.ts'

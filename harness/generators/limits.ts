@@ -4,7 +4,17 @@ import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
 import { called, done, follow } from './basic.ts'
 
-/** Does nothing for so many ns from the moment at which it was first asked, then what `generator` does. */
+/**
+ * Waits for `ns` nanoseconds from the moment at which it is first asked, then does what `generator` does.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, later, milliseconds, once } from 'schism/generators'
+ *
+ * const [read] = await dryRun(later(milliseconds(500), once({ f: 'read', value: null })))
+ * assert.equal(read?.time, milliseconds(500))
+ * ```
+ */
 export const later = <C extends Call>(ns: number, generator: Generator<C>): Generator<C> => ({
   step: (context): Step<C> => from(context.time + ns, generator).step(context),
   update() {
@@ -22,7 +32,16 @@ const from = <C extends Call>(begin: number, generator: Generator<C>): Generator
   },
 })
 
-/** At most `count` calls. */
+/**
+ * At most `count` calls, over all threads.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, limit, repeat } from 'schism/generators'
+ *
+ * assert.equal((await dryRun(limit(5, repeat({ f: 'read', value: null })))).length, 5)
+ * ```
+ */
 export const limit = <C extends Call>(count: number, generator: Generator<C>): Generator<C> =>
   count <= 0 ? done : new Limit(count, generator)
 
@@ -44,7 +63,17 @@ class Limit<C extends Call> implements Generator<C> {
   }
 }
 
-/** No call at or after `ns` from the moment at which it was first asked. */
+/**
+ * Ends `generator` after `ns` nanoseconds, counted from the moment at which it is first asked. Open calls go on.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, milliseconds, repeat, timeLimit } from 'schism/generators'
+ *
+ * const calls = await dryRun(timeLimit(milliseconds(25), repeat({ f: 'read', value: null })), { threads: 1 })
+ * assert.deepEqual(calls.map(({ time }) => time), [0, 10, 20].map(milliseconds))
+ * ```
+ */
 export const timeLimit = <C extends Call>(ns: number, generator: Generator<C>): Generator<C> =>
   new TimeLimit(ns, generator, undefined)
 
@@ -83,6 +112,15 @@ const CATCH_UP = 10
  * Calls at a mean interval of `ns`, the intervals drawn uniformly from [0, 2·ns], over all threads. The
  * timetable runs on while threads are late, so that the rate holds on average, but for at most ten
  * intervals: after a pause there is no burst.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, milliseconds, repeat, stagger, stream, timeLimit } from 'schism/generators'
+ *
+ * const reads = stagger(milliseconds(100), stream(1), repeat({ f: 'read', value: null }))
+ * const calls = await dryRun(timeLimit(milliseconds(10_000), reads))
+ * assert.ok(calls.length > 80 && calls.length < 120)
+ * ```
  */
 export const stagger = <C extends Call>(
   ns: number,

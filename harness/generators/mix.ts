@@ -7,6 +7,15 @@ import { follow, sooner } from './basic.ts'
 /**
  * Picks a generator for every call, each with the same chance (give one twice for a double chance).
  * One that is done leaves the mix; one that has nothing to do now gives way to the others.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import type { Call } from 'schism'
+ * import { dryRun, mix, repeat, stream } from 'schism/generators'
+ *
+ * const calls = await dryRun(mix<Call>(stream(1), [repeat({ f: 'add', value: 1 }), repeat({ f: 'read', value: null })]))
+ * assert.deepEqual(new Set(calls.map(({ f }) => f)), new Set(['add', 'read']))
+ * ```
  */
 export const mix = <C extends Call>(
   stream: Stream,

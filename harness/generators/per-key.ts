@@ -11,6 +11,16 @@ import { share, synchronize } from './threads.ts'
 /**
  * `make(key)` is the generator for one key; its calls carry the key. Group g of G works on the keys
  * g, g+G, g+2G, …, each when every call on the one before has completed. Never done by itself.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import type { Call } from 'schism'
+ * import { dryRun, limit, perKey, repeat } from 'schism/generators'
+ *
+ * const reads = perKey<Call>(3, () => limit(2, repeat({ f: 'read', value: null })))
+ * const calls = await dryRun(reads, { threads: 3, maxCalls: 4 })
+ * assert.deepEqual(calls.map(({ key }) => key), [0, 0, 1, 1])
+ * ```
  */
 export const perKey = <C extends Call & { readonly key?: Key }>(
   threadsPerKey: number,

@@ -15,7 +15,18 @@ export const synchronize = <C extends Call>(generator: Generator<C>): Generator<
   },
 })
 
-/** Each generator in turn; every call of one has completed before the next begins. */
+/**
+ * Each generator in turn; every call of one has completed before the next begins.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import type { Call } from 'schism'
+ * import { dryRun, milliseconds, once, phases } from 'schism/generators'
+ *
+ * const calls = await dryRun(phases<Call>(once({ f: 'write', value: 1 }), once({ f: 'read', value: null })))
+ * assert.deepEqual(calls.map(({ f, time }) => [f, time]), [['write', 0], ['read', milliseconds(10)]])
+ * ```
+ */
 export const phases = <C extends Call>(...generators: readonly Generator<C>[]): Generator<C> => {
   const [first, ...rest] = generators
   if (first === undefined) return done
@@ -43,6 +54,15 @@ interface Share<C extends Call> {
 /**
  * Dedicates threads: the first `count` to the first generator, and so on; the rest to `otherwise`. Slow
  * calls of one cannot starve another.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import type { Call } from 'schism'
+ * import { dryRun, repeat, reserve } from 'schism/generators'
+ *
+ * const calls = await dryRun(reserve<Call>([[1, repeat({ f: 'add', value: 1 })]], repeat({ f: 'read', value: null })))
+ * assert.ok(calls.every(({ f, process }) => f === (process === 0 ? 'add' : 'read')))
+ * ```
  */
 export const reserve = <C extends Call>(
   ranges: readonly (readonly [count: number, generator: Generator<C>])[],
@@ -64,7 +84,17 @@ export const reserve = <C extends Call>(
   },
 })
 
-/** A copy of the generator for every thread. */
+/**
+ * A copy of the generator for every thread.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, eachThread, once } from 'schism/generators'
+ *
+ * const calls = await dryRun(eachThread(once({ f: 'read', value: null })), { threads: 3 })
+ * assert.deepEqual(calls.map(({ process }) => process), [0, 1, 2])
+ * ```
+ */
 export const eachThread = <C extends Call>(generator: Generator<C>): Generator<C> => ({
   step: (context) =>
     share(context.threads.map((thread) => ({ threads: [thread], generator }))).step(context),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { History } from '../../checkers/core/history/history.ts'
 import { stream } from '../random.ts'
-import { simulate } from '../testing/simulate.ts'
+import { simulate } from '../run/simulate-calls.ts'
 import { limit, type TransactionCall, transactionHabits, transactions } from './index.ts'
 
 type Operation = readonly [f: 'r' | 'w', key: number, value: number | null]

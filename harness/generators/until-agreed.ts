@@ -9,6 +9,16 @@ import { eachThread } from './threads.ts'
 /**
  * Calls from `generator` until one of its own completes ok. Only the threads that made its calls are
  * watched, so an ok of somebody else's operation does not end it.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, repeat, untilOk } from 'schism/generators'
+ *
+ * let tries = 0
+ * const answer = () => (++tries < 3 ? assert.fail('no leader') : null)
+ * const calls = await dryRun(untilOk(repeat({ f: 'read', value: null })), { threads: 1, answer })
+ * assert.equal(calls.length, 3)
+ * ```
  */
 export const untilOk = <C extends Call>(
   generator: Generator<C>,
@@ -35,7 +45,17 @@ const TRIES = 10
 /** How long replicas that differ have before they are read again. */
 const PAUSE_NS = milliseconds(250)
 
-/** Every thread reads the same things, each of them once with success. */
+/**
+ * Final reads: every thread makes each of these reads, and tries it up to ten times until it succeeds.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { dryRun, readByAll } from 'schism/generators'
+ *
+ * const reads = ['x', 'y'].map((key) => ({ f: 'read', key, value: null }))
+ * assert.equal((await dryRun(readByAll(reads), { threads: 3 })).length, 6)
+ * ```
+ */
 export const readByAll = <C extends Call>(reads: readonly C[]): Generator<C> =>
   eachThread(sequence(...reads.map((read) => untilOk(limit(TRIES, repeat(read))))))
 
@@ -70,6 +90,17 @@ export const unordered = (numbers: readonly number[]): string =>
 /**
  * Rounds of reads, until the threads agree about every key and lack no update. Each round reads the keys that the
  * previous one left open. The last round begins after the settling time.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import type { Call } from 'schism'
+ * import { dryRun, milliseconds, untilAgreed } from 'schism/generators'
+ *
+ * const final = untilAgreed<Call>({ reads: [{ f: 'read', value: null }], seen: String, withinNs: milliseconds(5000) })
+ * // The two replicas differ in the first round, and agree in the second.
+ * const answers = [1, 2, 2, 2]
+ * assert.equal((await dryRun(final, { threads: 2, answer: () => answers.shift() })).length, 4)
+ * ```
  */
 export const untilAgreed = <C extends Call>(agreement: Agreement<C>): Generator<C> =>
   new Rounds(agreement, {

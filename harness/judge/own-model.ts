@@ -43,7 +43,7 @@ export interface Model<State = unknown, Call extends ModelCall = ModelCall> {
    */
   step(state: NoInfer<State>, call: Call): Step<NoInfer<State>> | false
   /** Hint: operations that never change the state. The search gets faster, and proofs get shorter. */
-  readonly readOnly?: readonly Call['f'][]
+  readonly readOnly?: readonly string[]
   /** Hint: calls with different keys use independent objects, which each begin as `init`. The search gets much faster. */
   partition?(call: Call): Key | undefined
   /** Hint: equal states have equal keys. With it, states are not copied, so `step` must not change them in place. */

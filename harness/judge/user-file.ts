@@ -4,16 +4,16 @@
  * beside the file, then among schism's own.
  */
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { dirname, extname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { BundleError, type BundleRequest, bundle } from '../bundle.ts'
-import { findPlugInFile } from '../catalog.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { findDeclarationProblem } from '../options.ts'
 import { toRunningFile } from '../packed.ts'
+import { pathInPackage } from '../version.ts'
 
 export const looksLikeFile = (word: string): boolean =>
   /[\\/]/.test(word) || /\.[cm]?[jt]s$/.test(word)
@@ -32,16 +32,11 @@ const extension = extname(import.meta.filename)
 
 /** Resolves the exports of the package `schism` to the modules that run here. */
 export const findOwnModule = (name: string): string | undefined => {
-  if (name === 'schism') return join(root, `harness/index${extension}`)
-  if (name === 'schism/check') return join(root, `harness/library/check/index${extension}`)
-  if (name === 'schism/systems') return join(root, `systems/index${extension}`)
-  if (name === 'schism/generators') return join(root, `harness/generators/index${extension}`)
-  const [, folder, file] = /^schism\/(workloads|checkers)\/([\w/-]+)$/.exec(name) ?? []
-  if (folder === undefined) return undefined
-  // A checker is exported by its name; other files of `checkers/` by their paths.
-  const checker = folder === 'checkers' ? findPlugInFile('checkers', file!) : undefined
-  if (checker !== undefined) return checker
-  return join(root, folder, `${file}${extension}`)
+  if (!/^schism(\/|$)/.test(name)) return undefined
+  const { exports } = JSON.parse(readFileSync(pathInPackage('package.json'), 'utf8'))
+  const entry = exports[name.replace('schism', '.')]
+  const [, module] = /^\.\/dist\/packed\/(.*)\.js$/.exec(entry?.default ?? entry) ?? []
+  return module && join(root, module + extension)
 }
 
 /** Finds the file that an import in a user's file means. */

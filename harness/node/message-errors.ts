@@ -17,11 +17,33 @@ export const errorCodes = {
 } as const
 export type ErrorName = keyof typeof errorCodes
 
-/** The body of an answer that refuses a request. */
+/**
+ * The body of the answer with which a simulated node refuses a request.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { refusal } from 'schism'
+ *
+ * const request = { src: 'c1', dest: 'n1', body: { type: 'read', msg_id: 7 } }
+ * const body = refusal(request, 'temporarily-unavailable', 'not the leader')
+ * assert.deepEqual(body, { in_reply_to: 7, type: 'error', code: 11, text: 'not the leader' })
+ * ```
+ */
 export const refusal = ({ body }: Message, name: ErrorName, text: string): Body => {
   const error = { type: 'error', code: errorCodes[name].code, text }
   return body.msg_id === undefined ? error : { in_reply_to: body.msg_id, ...error }
 }
 
+/**
+ * Whether an error code proves that the request did not and will not take effect. False for an unknown code.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { errorCodes, isDefinite } from 'schism'
+ *
+ * assert.equal(isDefinite(errorCodes.abort.code), true)
+ * assert.equal(isDefinite(errorCodes.timeout.code), false)
+ * ```
+ */
 export const isDefinite = (code: number): boolean =>
   Object.values(errorCodes).some((error) => error.code === code && error.definite)

@@ -105,8 +105,9 @@ test('workers with another schism, another file or a full disk are named, and th
     string,
     string,
   ]
+  const filter = (file: string) => !/\/dist\/(node_modules|types)$/.test(file)
   for (const part of ['bin', 'dist', 'package.json'])
-    cpSync(join(root, part), join(other, part), { recursive: true })
+    cpSync(join(root, part), join(other, part), { recursive: true, filter })
   symlinkSync(join(root, 'node_modules'), join(other, 'node_modules'))
   writeFileSync(join(other, 'dist/systems/reference/raft/more.js'), 'export {}')
   for (const folder of [cwd, stale])

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import { limit } from '../generators/index.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
-import { simulate } from '../testing/simulate.ts'
 import { checkCalls } from './call-shapes.ts'
 import { listWorkloadsWithClient } from './choose-workload.ts'
 import { planRun } from './plan.ts'
+import { simulate } from './simulate-calls.ts'
 
 const catalog = await loadCatalog()
 

@@ -5,8 +5,8 @@ import { Scheduler } from '../cluster/sim/scheduler.ts'
 import { BrokenClient, DefiniteError, Refused } from '../errors.ts'
 import { limit, once, repeat, sequence } from '../generators/index.ts'
 import type { Generator } from '../plugin/generator.ts'
-import { simulate } from '../testing/simulate.ts'
 import { Interpreter } from './interpreter.ts'
+import { simulate } from './simulate-calls.ts'
 
 const write = { f: 'write', value: 1 }
 const read = { f: 'read', value: null }

@@ -72,7 +72,17 @@ const ELECTION_MS = 60_000
 const POLL_MS = 50
 
 /**
- * Resolves targets to node names at this moment. @throws EnvironmentError if there is no leader or a name is unknown
+ * Resolves the targets of a fault's plan to the names of nodes at this moment. Waits up to 60 s for a leader.
+ * @throws EnvironmentError if there is no leader or a name is unknown
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { type Cluster, resolveTargets } from 'schism'
+ *
+ * // A fault gets the cluster as the first argument of `inject`.
+ * const cluster = { nodes: [{ name: 'n1', role: 'server' }, { name: 's1', role: 'sentinel' }] } as unknown as Cluster
+ * assert.deepEqual(await resolveTargets(cluster, { role: 'sentinel' }), ['s1'])
+ * ```
  */
 export const resolveTargets = async (
   cluster: Cluster,
@@ -162,6 +172,14 @@ const rolesOf = (members: readonly Member[]): string =>
 /**
  * Names, roles and words in a plan that this cluster does not have, including `primary` if the system does not report
  * its leader. Checked before anything starts.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { unknownTargets } from 'schism'
+ *
+ * const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
+ * assert.deepEqual(unknownTargets(['n1', 'n9'], { members, hasPrimaries: false }), ['n9'])
+ * ```
  */
 export const unknownTargets = (
   wanted: Targets,
@@ -196,7 +214,19 @@ export const describeUnknownTarget = (stranger: string, topology: Topology): str
   )
 }
 
-/** Generates targets. The most productive ones come first; `nth` as in `Fault.plan`. */
+/**
+ * Draws the targets for a fault's `plan`: the leader first, if the system reports one, and later one node or a group.
+ * @param nth the number of plans of this fault that the schedule already has
+ * @param broadest the largest group that the fault may hit
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { planTargets, random } from 'schism'
+ *
+ * const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
+ * assert.equal(planTargets({ members, hasPrimaries: true }, random(1), 0, 'minority'), 'primary')
+ * ```
+ */
 export const planTargets = (
   topology: Topology,
   random: Random,

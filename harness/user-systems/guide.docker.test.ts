@@ -42,7 +42,7 @@ describe('the guide for a system of one’s own', () => {
     const own = join(folder, 'node_modules', 'schism')
     const names = readdirSync(own, { recursive: true, encoding: 'utf8' })
     expect(names).toContain(join('dist', 'packed', 'harness', 'main.js'))
-    // Bundled libraries stay as their authors published them.
+    expect(names).toContain(join('dist', 'node_modules', 'ioredis', 'LICENSE'))
     const maps = names.filter((name) => name.endsWith('.map') && !name.startsWith('node_modules'))
     expect(maps).toEqual([])
   })

@@ -6,7 +6,7 @@ import { basename, extname, isAbsolute, join, resolve } from 'node:path'
 import type { RunRecord, SystemSpec } from '../../results/run.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
 import { formatSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
-import { type Catalog, find, findPlugInFile, loadCatalog, loadPlugIn, namesOf } from '../catalog.ts'
+import { type Catalog, find, findPlugInFile, loadCatalog, namesOf } from '../catalog.ts'
 import { type ClusterKind, type Environment, realEnvironment } from '../cluster/cluster.ts'
 import { simulatedEnvironment } from '../cluster/sim/sim.ts'
 import { kindOfDefinition } from '../define.ts'
@@ -22,6 +22,7 @@ import { hideVariables, revealVariables } from '../secret-references.ts'
 import type { SystemSource } from '../vm/guest-program.ts'
 import type { MachineOptions } from '../vm/machine.ts'
 import { hostsSystem } from './hosts-system.ts'
+import { withNamedPlugIn } from './named-plug-in.ts'
 import type { OwnCluster } from './own-cluster.ts'
 import { programSystem } from './program-system.ts'
 import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
@@ -40,24 +41,11 @@ export interface ResolvedSystem {
   readonly remarks: readonly string[]
 }
 
-/** Systems and protocols take long to load, because of their drivers. */
-const listUnneeded = (given: UserSystem, isBuiltIn: boolean): readonly (keyof Catalog)[] => {
-  if (typeof given !== 'string') return 'program' in given ? ['systems', 'protocols'] : ['systems']
-  // The error for an unknown name suggests a system.
-  return isBuiltIn || looksLikeFile(given) ? ['systems', 'protocols'] : []
-}
-
 /** Loads a system, a user's plug-ins, and the built-in ones that they need. @throws UsageError */
 export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
   const { system: name, userSystem: given = name, variables = {}, workloadFile, plugIns } = spec
-  const system = typeof given === 'string' ? await loadPlugIn('systems', given) : undefined
-  const loaded = await loadCatalog(undefined, [
-    // Workloads import the checkers that they use.
-    'checkers',
-    'models',
-    ...listUnneeded(given, system !== undefined),
-  ])
-  const catalog = system ? { ...loaded, systems: new Map([[given as string, system]]) } : loaded
+  // Workloads import the checkers that they use, and `resolveSystem` loads the system or the client.
+  const catalog = await loadCatalog(undefined, ['checkers', 'models', 'systems', 'protocols'])
   return resolveSystem(given, {
     catalog,
     folder: process.cwd(),
@@ -87,8 +75,9 @@ export const resolveSystem = async (
 
 const findSystem = async (
   asked: UserSystem,
-  { catalog, folder, variables }: Surroundings,
+  { catalog: known, folder, variables }: Surroundings,
 ): Promise<ResolvedSystem> => {
+  const catalog = await withNamedPlugIn(known, asked)
   // Messages show the path as the user gave it, if that still means the same.
   const at = (path: string): string =>
     isAbsolute(path) || folder === process.cwd() ? path : join(folder, path)

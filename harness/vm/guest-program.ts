@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { dirname, extname, join, relative, resolve } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import type { Plugin } from 'rolldown'
-import { type Catalog, findPlugInFile } from '../catalog.ts'
+import { type Catalog, findPlugInFile, namesOf } from '../catalog.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { findOwnModule } from '../judge/user-file.ts'
 import type { ArchivedFile } from './archive.ts'
@@ -109,6 +109,23 @@ const dockerClient: Plugin = {
   },
 }
 
+/** The machine has no folders in which `loadWorkload` could look, so there it chooses among imports. */
+const importedWorkloads: Plugin = {
+  name: 'workloads',
+  load: {
+    filter: { id: /\/harness\/library\/workloads\/index\.[jt]s$/ },
+    handler: () => {
+      const names = namesOf('workloads')
+      const paths = names.map((name) => JSON.stringify(findPlugInFile('workloads', name)))
+      return [
+        ...paths.map((path, at) => `import part${at} from ${path}`),
+        `const all = { ${names.map((name, at) => `'${name}': part${at}`).join()} }`,
+        'export const loadWorkload = async (name) => all[name]',
+      ].join('\n')
+    },
+  },
+}
+
 const bundleGuest = async (text: string) => {
   const { rolldown } = await import('rolldown')
   const plugin: Plugin = {
@@ -140,7 +157,7 @@ const bundleGuest = async (text: string) => {
       platform: 'node',
       // Never loaded in the machine, or optional.
       external: ['rolldown', 'cpu-features', 'pg-native', /\.node$/],
-      plugins: [dockerClient, plugin],
+      plugins: [dockerClient, importedWorkloads, plugin],
       transform: { define: { __dirname: "'/schism'" } },
       logLevel: 'silent',
     })

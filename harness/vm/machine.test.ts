@@ -122,24 +122,15 @@ test('Ctrl-C ends the wait for a QEMU that never answers', async () => {
 test('the package pins all code that runs in the machine, so that two installations replay alike', () => {
   const readPackage = (path: string) =>
     JSON.parse(readFileSync(join(import.meta.dirname, '../..', path, 'package.json'), 'utf8'))
-  const { dependencies, bundleDependencies } = readPackage('.')
+  const { dependencies } = readPackage('.')
   const withRanges = Object.keys(dependencies).filter(
     (name) => Object.keys(readPackage(`node_modules/${name}`).dependencies ?? {}).length > 0,
   )
-  const onlyOnHost = [
-    '@bull-board/api',
-    '@bull-board/express',
-    '@grpc/grpc-js',
-    'bullmq',
-    'fast-check',
-    'fast-xml-parser',
-    'rolldown',
-    'string-width',
-    'wrap-ansi',
-    'yargs',
-    'yazl',
-  ]
-  expect(bundleDependencies).toEqual(withRanges.filter((name) => !onlyOnHost.includes(name)))
+  const onlyOnHost = ['fast-check', 'rolldown', 'string-width', 'wrap-ansi', 'yargs', 'yazl']
+  const unpinned = withRanges.filter((name) => !onlyOnHost.includes(name))
+  expect(unpinned, 'Move these to devDependencies, and list them in privateDependencies').toEqual(
+    [],
+  )
 })
 
 describe('the cache', () => {

@@ -1,6 +1,6 @@
 /** For tests: stores in memory that keep exactly one promise, and nothing stronger. */
 import type { Call, Random } from '../../harness/index.ts'
-import type { Moment, Reaction } from '../../harness/testing/simulate.ts'
+import type { Moment, Reaction } from '../../harness/run/simulate-calls.ts'
 
 /** Performs a call at the moment of its invocation. */
 export type Store = (call: Call, client: number, nth: number, when: Moment) => Reaction<Call>

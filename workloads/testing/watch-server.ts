@@ -1,6 +1,6 @@
 /** For tests: a watch server in memory, correct or with a mistake of a real system. */
 import type { WatchCall, WatchedChange, WatchNotice } from '../../harness/index.ts'
-import type { Reaction } from '../../harness/testing/simulate.ts'
+import type { Reaction } from '../../harness/run/simulate-calls.ts'
 
 export type Mistake =
   | 'rewinds'

@@ -7,7 +7,7 @@ import { phases, stagger, stream, timeLimit } from '../../harness/generators/ind
 import type { OptionValues } from '../../harness/index.ts'
 import { random, type WatchCall } from '../../harness/index.ts'
 import type { Generator } from '../../harness/plugin/generator.ts'
-import { simulate } from '../../harness/testing/simulate.ts'
+import { simulate } from '../../harness/run/simulate-calls.ts'
 import { type Mistake, WatchServer } from '../testing/watch-server.ts'
 import workload from './index.ts'
 

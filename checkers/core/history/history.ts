@@ -78,6 +78,7 @@ export interface Columns {
   readonly value: Values
 }
 
+/** A history, as a checker gets it: `operations()` pairs invocations with completions. `History.from` builds one. */
 export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>> {
   private hasTimes: boolean | undefined
   /** False if only the events of each process are in their true order. Checkers do not look at it: their caller must. */

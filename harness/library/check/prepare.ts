@@ -42,7 +42,8 @@ export interface CheckOptions<State = unknown, Call extends ModelCall = ModelCal
   readonly store?: string | false
 }
 
-const OPTION_NAMES: readonly (keyof CheckOptions)[] = [
+/** The options that choose checkers. */
+export const CHOICE_NAMES: readonly (keyof CheckOptions)[] = [
   'model',
   'consistency',
   'initial',
@@ -50,9 +51,8 @@ const OPTION_NAMES: readonly (keyof CheckOptions)[] = [
   'tolerate',
   'versionOrder',
   'failedCas',
-  'timeoutMs',
-  'store',
 ]
+const OPTION_NAMES: readonly (keyof CheckOptions)[] = [...CHOICE_NAMES, 'timeoutMs', 'store']
 
 export interface Judged {
   readonly history: History
@@ -64,14 +64,11 @@ export const prepareCheck = async (
   options: CheckOptions,
 ): Promise<(recording: Recording) => Judged> => {
   refuseUnknownOptions(options, OPTION_NAMES)
-  const { model, timeoutMs = DEFAULT_CHECK_LIMITS.timeoutMs } = options
+  const { timeoutMs = DEFAULT_CHECK_LIMITS.timeoutMs } = options
   if (!(timeoutMs > 0))
     throw new UsageError(`timeoutMs: expected a positive number, found ${timeoutMs}`)
   const choice = toChoice(options)
-  const own = typeof model === 'string' ? undefined : adaptModel(model)
-  const checkers = await chooseCheckers(choice, own).catch((error: unknown) => {
-    throw error instanceof OptionError ? new UsageError(toOptionNames(error.message)) : error
-  })
+  const checkers = await chooseByOptions(options)
   const anonymous = decideAnonymous(choice, checkers)
   return (recording) => {
     const history = readHistory(recording, anonymous)
@@ -80,6 +77,16 @@ export const prepareCheck = async (
     const limits = startLimits({ ...DEFAULT_CHECK_LIMITS, timeoutMs })
     return { history, verdict: judgeHistory('history', history, checkers, limits) }
   }
+}
+
+/** @throws UsageError */
+export const chooseByOptions = (
+  options: CheckOptions,
+): Promise<Readonly<Record<string, Checker>>> => {
+  const own = typeof options.model === 'string' ? undefined : adaptModel(options.model)
+  return chooseCheckers(toChoice(options), own).catch((error: unknown) => {
+    throw error instanceof OptionError ? new UsageError(toOptionNames(error.message)) : error
+  })
 }
 
 /** A method that always throws leaves only unknown outcomes, which every model allows. */

@@ -1,9 +1,9 @@
-/** Runs a generator through the real interpreter on virtual time, with clients that a test describes. */
+/** Runs a generator through the real interpreter on virtual time, with clients that the caller describes. */
 import { type Call, History, type HistoryEvent } from '../../checkers/core/history/history.ts'
 import { milliseconds } from '../clock.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import type { Generator } from '../plugin/generator.ts'
-import { Interpreter } from '../run/interpreter.ts'
+import { Interpreter } from './interpreter.ts'
 
 export interface Simulation<C extends Call> {
   readonly threads?: number

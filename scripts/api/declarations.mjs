@@ -1,0 +1,157 @@
+/**
+ * Reads the package's declaration files: what each entry exports, and all types that this reaches. API Extractor would
+ * do that too, but it brings a second compiler of an older version, and runs it anew for each entry.
+ */
+import { readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { parseSync, Visitor } from 'rolldown/utils'
+import { root } from '../setup.mjs'
+
+/**
+ * @typedef {object} Declaration all statements that declare one name in one file
+ * @property {string} name
+ * @property {string} file
+ * @property {'function' | 'value' | 'type'} kind
+ * @property {string} signature without comments
+ * @property {string} docstring
+ * @property {string[]} uses the names that it mentions
+ */
+
+export const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+
+/** @type {{ name: string, types: string }[]} each name that users import, with its declaration file */
+export const entries = Object.entries(manifest.exports)
+  .map(([key, entry]) => [key, entry.default ?? entry])
+  .filter(([, path]) => path.endsWith('.js'))
+  .map(([key, path]) => ({
+    name: key.replace('.', 'schism'),
+    types: join(root, path.replace('/packed/', '/types/').replace(/\.js$/, '.d.ts')),
+  }))
+
+const kindOf = (node) => {
+  if (node.type === 'TSDeclareFunction') return 'function'
+  if (node.type === 'ClassDeclaration') return 'value'
+  if (node.type !== 'VariableDeclaration') return 'type'
+  const type = node.declarations[0].id.typeAnnotation?.typeAnnotation
+  const isCallable = type?.members?.some((member) => member.type === 'TSCallSignatureDeclaration')
+  return isCallable || type?.type === 'TSFunctionType' ? 'function' : 'value'
+}
+
+/** A type of another file may also be named without an import statement. Such a use is `FILE#NAME`. */
+const listUses = (program, statement) => {
+  const uses = []
+  const leftmost = (name) => name.name ?? leftmost(name.left ?? name.object)
+  const add = (name) => name && name.type !== 'TSImportType' && uses.push(leftmost(name))
+  new Visitor({
+    TSTypeReference: (node) => add(node.typeName),
+    TSTypeQuery: (node) => add(node.exprName),
+    TSInterfaceHeritage: (node) => add(node.expression),
+    TSClassImplements: (node) => add(node.expression),
+    ClassDeclaration: (node) => add(node.superClass),
+    TSImportType: ({ source, qualifier }) =>
+      uses.push(`${source.value}#${qualifier ? leftmost(qualifier) : '*'}`),
+  }).visit({ ...program, body: [statement] })
+  return uses
+}
+
+const declare = (module, statement, node, { program, comments, source }) => {
+  const id = node.id ?? node.declarations?.[0].id
+  // `declare module 'vitest'` has no name that anything could mention.
+  const isAugmentation = node.type === 'TSModuleDeclaration' && node.kind !== 'namespace'
+  const name = isAugmentation ? `module ${id.value ?? id.name}` : id.name
+  const comment = comments.findLast(({ end }) => end <= statement.start)
+  const isAttached = comment && source.slice(comment.end, statement.start).trim() === ''
+  const docstring = isAttached ? source.slice(comment.start, comment.end) : ''
+  const code = source.slice(statement.start, statement.end)
+  const signature = code
+    .replaceAll(/^ *\/\*\*[\s\S]*?\*\/\n|^ *private .*\n|import\(["'][^"']*["']\)\./gm, '')
+    .replace(/^(export )?(declare )?/, '')
+  const earlier = module.declared.get(name)
+  module.declared.set(name, {
+    name,
+    file: module.file,
+    kind: earlier && earlier.kind !== 'type' ? earlier.kind : kindOf(node),
+    signature: earlier ? `${earlier.signature}\n${signature}` : signature,
+    docstring: (earlier?.docstring ?? '') + docstring,
+    uses: [...(earlier?.uses ?? []), ...listUses(program, statement)],
+  })
+  if (statement !== node || isAugmentation) module.exported.set(name, name)
+}
+
+const modules = new Map()
+
+/** `imported` and `exported` map a name to a local name, or to `FILE#NAME`. */
+const readModule = (file) => {
+  if (modules.has(file)) return modules.get(file)
+  const source = readFileSync(file, 'utf8')
+  const { program, comments } = parseSync(file, source)
+  const module = {
+    file,
+    declared: new Map(),
+    imported: new Map(),
+    exported: new Map(),
+    stars: [],
+    sources: [],
+  }
+  for (const statement of program.body) {
+    const from = statement.source?.value
+    if (from !== undefined) module.sources.push(from)
+    if (statement.type === 'ExportAllDeclaration') module.stars.push(from)
+    for (const { local, imported, exported } of statement.specifiers ?? [])
+      if (exported) module.exported.set(exported.name, from ? `${from}#${local.name}` : local.name)
+      else module.imported.set(local.name, `${from}#${imported?.name ?? '*'}`)
+    const node = statement.declaration ?? statement
+    if (node.id ?? node.declarations)
+      declare(module, statement, node, { program, comments, source })
+  }
+  for (const { uses } of module.declared.values())
+    module.sources.push(...uses.filter((use) => use.includes('#')).map((use) => use.split('#')[0]))
+  modules.set(file, module)
+  return module
+}
+
+const isOwn = (source) => source.startsWith('.')
+const locate = (source, from) => join(dirname(from), source.replace(/\.[jt]s$/, '.d.ts'))
+
+/** Undefined for type parameters, global types and the types of packages. */
+const resolve = (use, file) => {
+  const { declared, imported } = readModule(file)
+  const [source, name] = (imported.get(use) ?? use).split('#')
+  if (name === undefined) return declared.get(use)
+  return isOwn(source) ? findExport(name, locate(source, file)) : undefined
+}
+
+const findExport = (name, file) => {
+  const { exported, stars } = readModule(file)
+  if (exported.has(name)) return resolve(exported.get(name), file)
+  return stars.map((source) => resolve(`${source}#${name}`, file)).find(Boolean)
+}
+
+const listExportNames = (file) => {
+  const { exported, stars } = readModule(file)
+  const others = stars.filter(isOwn).flatMap((source) => listExportNames(locate(source, file)))
+  return [...exported.keys(), ...others]
+}
+
+/** @type {(file: string) => [name: string, declaration: Declaration | undefined][]} */
+export const listExports = (file) =>
+  [...new Set(listExportNames(file))].toSorted().map((name) => [name, findExport(name, file)])
+
+/** @type {(declarations: Declaration[]) => Declaration[]} these, and all that they mention */
+export const listReached = (declarations) => {
+  const reached = new Set(declarations)
+  for (const { uses, file } of reached)
+    for (const found of uses.map((use) => resolve(use, file))) if (found) reached.add(found)
+  return [...reached]
+}
+
+/** @type {() => { files: string[], packages: Map<string, string> }} what a compiler reads for all entries; package → a file that imports it */
+export const listImported = () => {
+  const files = new Set(entries.map(({ types }) => types))
+  const packages = new Map()
+  for (const file of files)
+    for (const source of readModule(file).sources)
+      if (isOwn(source)) files.add(locate(source, file))
+      else packages.set(/^(@[^/]+\/)?[^/]+/.exec(source)[0], file)
+  return { files: [...files], packages }
+}

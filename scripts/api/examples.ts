@@ -1,0 +1,103 @@
+/** Makes a user's project from the examples in the docstrings of the built package, and runs them. */
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { execa } from 'execa'
+import { root } from '../setup.mjs'
+import { entries, listImported } from './declarations.mjs'
+
+export interface Example {
+  /** Its file without an ending, named after the source file and the declaration. */
+  readonly name: string
+  readonly code: string
+  /** An example for Jest is only type-checked, because Jest is not installed. */
+  readonly needs: 'node' | 'docker' | 'vitest' | 'jest'
+}
+
+/** The `ts` blocks after `@example` that import schism. Other blocks are fragments. */
+export const findExamples = (comments: string): readonly string[] =>
+  [...comments.replaceAll(/^ *\* ?/gm, '').matchAll(/^```ts\n([\s\S]*?)^```/gm)]
+    .map(([, code]) => code!)
+    .filter((code) => comments.includes('@example') && /['"]schism(\/\w+)?['"]/.test(code))
+
+const findNeeds = (code: string): Example['needs'] => {
+  if (/['"](schism\/jest|@jest\/globals)['"]/.test(code)) return 'jest'
+  if (/['"]schism\/cluster['"]/.test(code)) return 'docker'
+  return /['"](schism\/)?vitest['"]/.test(code) ? 'vitest' : 'node'
+}
+
+/** A docstring, and the name of what follows it. */
+const DOCSTRING =
+  /(\/\*\*[\s\S]*?\*\/)\s*(?:(?:export|declare|readonly|const|function|class|interface|type) )*(\w*)/g
+
+/** The examples in all declaration files that the package has. */
+export const listExamples = (): readonly Example[] =>
+  listImported()
+    .files.flatMap((file) =>
+      [...readFileSync(file, 'utf8').matchAll(DOCSTRING)].flatMap(([, docstring, name]) =>
+        findExamples(docstring!).map((code) => ({
+          name: `${basename(file, '.d.ts')}-${name}`,
+          code,
+        })),
+      ),
+    )
+    .map(({ name, code }, nth) => ({ name: `${name}-${nth}`, code, needs: findNeeds(code) }))
+
+/** Writes a project that has schism and all packages of this clone installed. The caller removes `folder`. */
+export const writeProject = (examples: readonly Example[]) => {
+  const folder = mkdtempSync(join(tmpdir(), 'schism-examples-'))
+  const project = join(folder, 'project')
+  mkdirSync(join(project, 'node_modules'), { recursive: true })
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
+  symlinkSync(root, join(project, 'node_modules/schism'))
+  writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
+  const imports = entries.map(({ name }, at) => `export * as entry${at} from '${name}'\n`)
+  writeFileSync(join(project, 'entries.ts'), imports.join(''))
+  for (const { name, code } of examples) writeFileSync(join(project, `${name}.ts`), code)
+  return { folder, project }
+}
+
+/** Compiles the project strictly, with the declaration files too. @returns the errors, except those inside other packages */
+export const compile = async (project: string, options: object): Promise<readonly string[]> => {
+  const compilerOptions = {
+    target: 'ES2023',
+    lib: ['ES2023', 'ESNext.Disposable'],
+    types: ['node'],
+    module: 'nodenext',
+    strict: true,
+    skipLibCheck: false,
+    skipDefaultLibCheck: true,
+    ...options,
+  }
+  writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
+  const tsc = join(root, 'node_modules/.bin/tsc')
+  const { all } = await execa(tsc, ['--pretty', 'false'], {
+    cwd: project,
+    reject: false,
+    all: true,
+  })
+  return all.split(/\n(?! )/).filter((error) => error !== '' && !/^\S*node_modules\//.test(error))
+}
+
+/**
+ * Runs compiled examples one after the other in one process, which must then end by itself.
+ * @returns what it printed if it failed; else undefined
+ */
+export const runExamples = async (
+  project: string,
+  examples: readonly Example[],
+  timeoutMs: number,
+): Promise<string | undefined> => {
+  const lines = examples.map(
+    ({ name }) => `await import('./${name}.js').catch((error) => fail('${name}', error))`,
+  )
+  const fail = `const fail = (name, error) => {
+    console.error('The example', name, 'failed:', error)
+    process.exitCode = 1
+  }`
+  writeFileSync(join(project, 'all.mjs'), [fail, ...lines].join('\n'))
+  const options = { cwd: project, reject: false, all: true, timeout: timeoutMs } as const
+  const { failed, timedOut, all } = await execa(process.execPath, ['all.mjs'], options)
+  if (timedOut) return `The examples did not end: one leaves a timer or a connection open.\n${all}`
+  return failed ? all : undefined
+}

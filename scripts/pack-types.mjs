@@ -1,0 +1,15 @@
+/** Puts the declaration files that an entry of the package reaches beside the code in `dist/packed/`. No user can import the others. */
+import { copyFileSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { listImported } from './api/declarations.mjs'
+import { root } from './setup.mjs'
+
+const packed = join(root, 'dist/packed')
+
+const reached = listImported().files.map((file) => relative(join(root, 'dist/types'), file))
+for (const file of readdirSync(packed, { recursive: true }))
+  if (file.endsWith('.d.ts') && !reached.includes(file)) rmSync(join(packed, file))
+for (const file of reached) {
+  mkdirSync(dirname(join(packed, file)), { recursive: true })
+  copyFileSync(join(root, 'dist/types', file), join(packed, file))
+}
