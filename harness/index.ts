@@ -72,4 +72,10 @@ export { programSpec } from './node/spec.ts'
 /** @internal */
 export { compilePattern, findPatternProblem } from './patterns.ts'
 /** @internal */
-export { expandNames, listEnds, maxTargetCount, minorityOf, unknownEnds } from './schedule/targets.ts'
+export {
+  expandNames,
+  listEnds,
+  maxTargetCount,
+  minorityOf,
+  unknownEnds,
+} from './schedule/targets.ts'

@@ -3,7 +3,6 @@
  * simulated, all others run in containers.
  */
 
-import { formatPlugIns } from '../run/own-files.ts'
 import { quote } from 'shlex'
 import type { CaseRecord } from '../../results/ci/record.ts'
 import { defined } from '../../results/defined.ts'
@@ -15,6 +14,7 @@ import { coverageDocument, describeCounts } from '../hunt/coverage.ts'
 import type { Hunt } from '../hunt/draw.ts'
 import { describeHunted, executeHunt, type Hunted } from '../library/commands/hunt.ts'
 import { minimizedDocument } from '../library/commands/minimized.ts'
+import { formatPlugIns } from '../run/own-files.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 import { createContext } from './execution.ts'
 import { huntOptions, huntParameters, parseHuntRequest } from './hunt-options.ts'

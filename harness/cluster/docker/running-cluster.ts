@@ -3,7 +3,7 @@ import { milliseconds, monotonicMs, realClock, sleep, wallTime } from '../../clo
 import { EnvironmentError } from '../../errors.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
-import type { ClusterNode, Peer } from '../../plugin/members.ts'
+import type { ClusterNode } from '../../plugin/members.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
 import { clusterMembership, insideOnly } from '../membership.ts'
 import { containerAccess, execute } from './access.ts'
@@ -82,10 +82,6 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   )
   let synced: Promise<unknown> | undefined
   let begun: Date | undefined
-  const needs = Object.values(request.needs ?? {}).flat()
-  const canReset =
-    system.hasAllInDataFolder === true &&
-    !needs.some((need) => need === 'membership' || need === 'versions')
   const askedNodes = new AskedNodes()
   const running: RunningCluster = {
     nodes: peers.slice(0, own).map((peer) => askedNodes.watch(peer)),
@@ -120,7 +116,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
     },
     ...outputOf(nodes, exits),
     saveLogs: (folder) => saveLogs(containers, folder, begun),
-    ...(canReset
+    ...(canReset(request)
       ? {
           reset: async () => {
             const names = nodes.map(({ name }) => name)
@@ -138,6 +134,12 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   }
   return running
 }
+
+const canReset = ({ system, needs = {} }: ClusterRequest): boolean =>
+  system.hasAllInDataFolder === true &&
+  !Object.values(needs)
+    .flat()
+    .some((need) => need === 'membership' || need === 'versions')
 
 const accessOf = ({ hosts, helpers, peers, request }: Parts, nodes: readonly DockerNode[]) =>
   containerAccess({

@@ -1,5 +1,5 @@
 /** What a hunt and a campaign share: they plan their search, open its executor, and minimize in the same way. */
-import { nameFiles } from '../../run/own-files.ts'
+
 import { resolve } from 'node:path'
 import { defined } from '../../../results/defined.ts'
 import type { Catalog } from '../../catalog.ts'
@@ -11,6 +11,7 @@ import type { Effort } from '../../minimize/finding.ts'
 import { type Minimized, minimize } from '../../minimize/minimize.ts'
 import type { Violation } from '../../minimize/violation.ts'
 import { backends } from '../../run/backends.ts'
+import { nameFiles } from '../../run/own-files.ts'
 import { nameWorkload } from '../../run/plan.ts'
 import { nameSchedule } from '../../run/request.ts'
 import { hideOptions } from '../../run/secret-options.ts'
