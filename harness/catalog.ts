@@ -162,5 +162,3 @@ export const find = <T>(kind: string, plugins: ReadonlyMap<string, T>, name: str
     `unknown ${kind} ${JSON.stringify(name)}${suggestion(name, [...plugins.keys()])}`,
   )
 }
-
-export { suggestion }

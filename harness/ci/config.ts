@@ -17,10 +17,10 @@ import {
   type runParameters,
 } from '../../results/run-parameters.ts'
 import { composeSystem, hostsSystem, programSystem } from '../../results/user-system.ts'
-import { suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { WorkloadName } from '../plugin/names.ts'
 import { formatFirstIssue } from '../schedule/check.ts'
+import { suggestion } from '../suggestion.ts'
 
 type OneOrMore<T extends z.ZodType> = z.ZodType<
   readonly z.output<T>[],

@@ -6,8 +6,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { quote } from 'shlex'
 import { isolationLevels, levelNamed, weakerThan } from '../../checkers/shared/isolation-lattice.ts'
 import { consistencyModels } from '../../checkers/shared/promises.ts'
-import { suggestion } from '../catalog.ts'
 import { messageOf, UsageError } from '../errors.ts'
+import { suggestion } from '../suggestion.ts'
 
 type Replacement = (value: string) => readonly string[]
 

@@ -1,8 +1,8 @@
 /** The command-line parser, with one-line errors for unknown input. */
 import yargs, { type Argv } from 'yargs'
 import type { Conclusion } from '../../results/outcome.ts'
-import { suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
+import { suggestion } from '../suggestion.ts'
 import { version } from '../version.ts'
 import {
   type Command,

@@ -1,9 +1,10 @@
 /** Which version of a system each node runs, and which image: `3.5.16`, or for single nodes `n1=3.4.23,n2=3.5.30`. */
-import { suggestion } from '../catalog.ts'
+
 import { UsageError } from '../errors.ts'
 import type { Image } from '../plugin/container.ts'
 import type { Member } from '../plugin/members.ts'
 import type { System } from '../plugin/system.ts'
+import { suggestion } from '../suggestion.ts'
 
 /** Reads a value for all nodes, or values by the names of nodes. @throws UsageError for an unknown node */
 export const readByNode = (

@@ -3,9 +3,9 @@
  * they depend on. A service's containers are called like it, or `service-1`, `service-2`, … if there are several.
  */
 import picomatch from 'picomatch'
-import { suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { Dependency, Member } from '../plugin/members.ts'
+import { suggestion } from '../suggestion.ts'
 import type { ComposeFile } from './read.ts'
 
 export interface Selection {

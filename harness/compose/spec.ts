@@ -4,7 +4,6 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import parseBytes from 'bytes'
 import { defined } from '../../results/defined.ts'
-import { suggestion } from '../catalog.ts'
 import { failuresOf } from '../errors.ts'
 import type {
   BindMount,
@@ -15,6 +14,7 @@ import type {
   StartsAfter,
 } from '../plugin/container.ts'
 import { addSecret } from '../secrets.ts'
+import { suggestion } from '../suggestion.ts'
 import { readText } from './environment.ts'
 import { isRemote } from './paths.ts'
 import type { ComposeFile } from './read.ts'

@@ -6,8 +6,8 @@ import { listCampaignFolders, readCampaign } from '../../results/campaign.ts'
 import { findingFiles } from '../../results/finding.ts'
 import { type KnownBug, readKnownBugs } from '../../results/known-bug.ts'
 import { isFileOfRun, StoreError } from '../../results/store.ts'
-import { suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
+import { suggestion } from '../suggestion.ts'
 import { pathInPackage } from '../version.ts'
 
 export type FoundRun =

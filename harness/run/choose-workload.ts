@@ -1,7 +1,7 @@
 /** Which workloads a system can run: those for which it has a client, and that can judge what it promises. */
 
 import { consistencyModels } from '../../checkers/shared/promises.ts'
-import { type Catalog, suggestion } from '../catalog.ts'
+import type { Catalog } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import { canJudge, findJudgedPromise } from '../judge/promise.ts'
 import { readOwnOptions } from '../options.ts'
@@ -9,6 +9,7 @@ import type { OptionTexts } from '../plugin/options.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { Claim, System } from '../plugin/system.ts'
 import type { Workload } from '../plugin/workload.ts'
+import { suggestion } from '../suggestion.ts'
 
 /** What decides the promise of a run, apart from the system. */
 export interface Promising {

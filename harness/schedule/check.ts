@@ -4,11 +4,11 @@
  */
 import type { z } from 'zod'
 import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../results/schedule.ts'
-import { suggestion } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import { findPatternProblem } from '../patterns.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { Topology } from '../plugin/topology.ts'
+import { suggestion } from '../suggestion.ts'
 import { belongsTo, describeUnknownTarget } from './targets.ts'
 import { earliestStarts, findAwaitedEpisode, follows, isBefore, round } from './times.ts'
 

@@ -1,8 +1,9 @@
 /** `schism/workloads`: the built-in workloads, as parts of a user's own. */
-import { loadPlugIn, namesOf, suggestion } from '../../catalog.ts'
+import { loadPlugIn, namesOf } from '../../catalog.ts'
 import { UsageError } from '../../errors.ts'
 import type { WorkloadName } from '../../plugin/names.ts'
 import type { Workload } from '../../plugin/workload.ts'
+import { suggestion } from '../../suggestion.ts'
 
 export type { Plan, PlanContext, Workload } from '../../plugin/workload.ts'
 export type { WorkloadName }
