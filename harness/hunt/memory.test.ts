@@ -1,5 +1,5 @@
 /** Thousands of runs in one process leave nothing behind. */
-import { setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
@@ -23,7 +23,9 @@ test('the heap does not grow with the number of runs', async () => {
       await playSeed(targetsOf(system, 1)({}), seed)
     }
     collect()
-    return process.memoryUsage().heapUsed
+    // The compiler goes on optimizing for hundreds of runs, and its machine code holds no data of a run.
+    const data = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('code'))
+    return data.reduce((sum, { space_used_size }) => sum + space_used_size, 0)
   }
   // What is compiled and cached on the first runs stays.
   const before = await heapAfter(1, RUNS)
