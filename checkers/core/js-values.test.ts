@@ -70,6 +70,10 @@ test('errors differ by class, message and code; hidden content is compared throu
     new Error('b'),
     new RangeError('a'),
     coded,
+    new Error('a', { cause: 1 }),
+    new DOMException('a', 'AbortError'),
+    [],
+    Object.assign([], { count: 1 }),
     new URL('a:1'),
     new URL('a:2'),
   ]

@@ -31,31 +31,36 @@ export const formatValue = (value: unknown, order: 'ignored' | 'kept' = 'ignored
     texts.length === 0 ? '{}' : `{ ${(order === 'kept' ? texts : texts.sort()).join(', ')} }`
   const fields = (object: object): string[] =>
     Object.entries(object)
-      .filter(([, inner]) => inner !== undefined)
+      .filter(([, inner]) => inner !== undefined || order === 'kept')
       .map(
         ([name, inner]) => `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${format(inner)}`,
       )
   const formatObject = (object: object): string => {
     const kind = kindOf(object)
-    if (kind === 'Array') return `[${Array.from(object as unknown[], format).join(', ')}]`
     if (isPlain(object)) return isJsValue(object) ? object.$js : braces(fields(object))
     if (isBinary(object)) return `${kind} [${elementsOf(object).join(', ')}]`
-    const content = formatContent(kind, object)
+    const content =
+      kind !== 'DOMException' && hasPrivateFields(object.constructor)
+        ? undefined
+        : formatContent(kind, object)
     if (content !== undefined) {
-      const own = fields(object).filter((field) => !/^(name|message|stack): /.test(field))
+      const own = fields(pickExtraFields(kind, object))
       return own.length === 0 ? content : `${content} ${braces(own)}`
     }
     if (isTransparent(object)) return `${classOf(object)} ${braces(fields(object))}`
-    if (hasJson(object)) return `${classOf(object)}(${format(object.toJSON())})`
+    if (hasJson(object)) {
+      const own = Object.keys(object).length === 0 ? '' : ` ${braces(fields(object))}`
+      return `${classOf(object)}(${format(object.toJSON())})${own}`
+    }
     throw new UncomparableValue(
       `the content of a ${classOf(object)} is hidden, so it cannot be compared; use plain data, or give it toJSON()`,
     )
   }
   const formatContent = (kind: string, object: object): string | undefined => {
+    if (kind === 'Array') return `[${Array.from(object as unknown[], format).join(', ')}]`
     if (kind === 'Date') return `Date(${(object as Date).toJSON()})`
     if (kind === 'RegExp') return String(object)
-    if (kind === 'Error')
-      return `${errorName(object as Error)}(${format((object as Error).message)})`
+    if (isError(kind)) return `${errorName(object as Error)}(${format((object as Error).message)})`
     if (kind === 'Set') return `Set ${braces(Array.from(object as Set<unknown>, format))}`
     if (kind !== 'Map') return undefined
     const entries = [...(object as Map<unknown, unknown>)]
@@ -71,6 +76,21 @@ export const formatValue = (value: unknown, order: 'ignored' | 'kept' = 'ignored
     return text
   }
   return format(value)
+}
+
+const isError = (kind: string): boolean => kind === 'Error' || kind === 'DOMException'
+
+/** The properties of a list, an error or a collection beside its content. */
+const pickExtraFields = (kind: string, value: object): object => {
+  const entries = Object.entries(value)
+  if (kind === 'Array') return Object.fromEntries(entries.filter(([name]) => !/^\d+$/.test(name)))
+  if (!isError(kind)) return value
+  const { cause, errors } = value as Partial<AggregateError>
+  const extra = [
+    ...entries,
+    ...Object.entries({ cause, errors }).filter(([, one]) => one !== undefined),
+  ]
+  return Object.fromEntries(extra.filter(([name]) => !['name', 'message', 'stack'].includes(name)))
 }
 
 const formatPrimitive = (value: unknown): string => {
@@ -89,6 +109,7 @@ export const copyValue = <T>(value: T, copies = new Map<object, unknown>()): T =
   if (copies.has(value)) return copies.get(value) as T
   const kind = kindOf(value)
   if (isBinary(value)) return copyBinary(value) as T
+  if (kind === 'URL') return new URL(String(value)) as T
   const copy = makeEmpty(kind, value)
   if (copy === undefined) return value
   copies.set(value, Object.setPrototypeOf(copy, Object.getPrototypeOf(value)))
@@ -142,10 +163,11 @@ export const fromRecordable = (value: unknown): unknown =>
   })
 
 const mapPlainData = (value: unknown, change: (leaf: unknown) => unknown): unknown => {
-  if (Array.isArray(value)) return Array.from(value, (inner) => mapPlainData(inner, change))
+  if (Array.isArray(value) && Object.keys(value).length <= value.length)
+    return Array.from(value, (inner) => mapPlainData(inner, change))
   if (typeof value !== 'object' || value === null || !isPlain(value) || isJsValue(value))
     return change(value)
-  const entries = Object.entries(value).filter(([, inner]) => inner !== undefined)
+  const entries = Object.entries(value)
   return Object.fromEntries(entries.map(([name, inner]) => [name, mapPlainData(inner, change)]))
 }
 
@@ -155,9 +177,12 @@ export const kindOf = (value: object): string => Object.prototype.toString.call(
 const classOf = (value: object): string => value.constructor?.name || kindOf(value)
 
 /** Many subclasses of `Error` do not set their name. */
-const errorName = (error: Error): string => (error.name === 'Error' ? classOf(error) : error.name)
+const errorName = (error: Error): string =>
+  ['Error', classOf(error)].includes(error.name)
+    ? classOf(error)
+    : `${classOf(error)} ${error.name}`
 
-const isPlain = (value: object): boolean => {
+export const isPlain = (value: object): boolean => {
   const prototype = Object.getPrototypeOf(value)
   const isDirect = prototype === null || Object.getPrototypeOf(prototype) === null
   return isDirect && kindOf(value) === 'Object' && !hasSymbolKeys(value)
@@ -184,7 +209,9 @@ const privateClasses = new WeakMap<object, boolean>()
 const hasPrivateFields = (type: unknown): boolean => {
   if (typeof type !== 'function') return false
   if (!privateClasses.has(type)) {
-    const isOwn = /\.#\w|(__private|_?classPrivateField)(Get|Set|Add)/.test(String(type))
+    const isOwn = /\.#[\p{ID_Start}$_]|(__private|_?classPrivateField)(Get|Set|Add)/u.test(
+      String(type),
+    )
     privateClasses.set(type, isOwn || hasPrivateFields(Object.getPrototypeOf(type)))
   }
   return privateClasses.get(type)!

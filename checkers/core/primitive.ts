@@ -26,7 +26,9 @@ export const canonical = (value: unknown): string => {
   if (typeof value === 'bigint') return formatValue(value)
   if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null'
   if (Array.isArray(value)) return `[${value.map(canonical).join()}]`
-  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+  const entries = Object.entries(value)
+    .filter(([, inner]) => inner !== undefined)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
   // A `Date` or a `Map` has no entries, and would equal every other one.
   if (entries.length === 0 && kindOf(value) !== 'Object') return formatValue(value)
   return `{${entries.map(([key, inner]) => `${JSON.stringify(key)}:${canonical(inner)}`).join()}}`

@@ -46,7 +46,7 @@ export interface Model<State = unknown, Call extends ModelCall = ModelCall> {
   readonly readOnly?: readonly string[]
   /** Hint: calls with different keys use independent objects, which each begin as `init`. The search gets much faster. */
   partition?(call: Call): Key | undefined
-  /** Hint: equal states have equal keys. With it, states are not copied, so `step` must not change them in place. */
+  /** Hint: states with equal keys must behave the same. With it, states are not copied, so `step` must not change them in place. */
   stateKey?(state: NoInfer<State>): string | number
 }
 
@@ -102,7 +102,9 @@ export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerM
       JSON.stringify([
         recorded.f,
         recorded.key,
-        formatValue(recorded.value, 'kept'),
+        stepper.guard(`the argument of ${recorded.f}`, () =>
+          formatValue(fromRecordable(recorded.value), 'kept'),
+        ),
         result ?? null,
       ]),
     ...(model.partition && { partition: (op) => stepper.partition(op) }),
