@@ -12,8 +12,10 @@ export const configure = (settings: Settings = {}): Model<boolean, MutexOp> => (
     'a mutex: acquire when free, release when held, by any client; each key is checked separately',
   configure,
   init: readHeld(settings.initial ?? false),
-  operation: ({ f, outcome }) => {
-    if (f === 'acquire' || f === 'release') return outcome === 'fail' ? undefined : f
+  operation: ({ f, outcome, result }) => {
+    // An answer of false is a refusal.
+    const isRefused = outcome === 'fail' || (outcome === 'ok' && result === false)
+    if (f === 'acquire' || f === 'release') return isRefused ? undefined : f
     throw new NotInModel(`f ${JSON.stringify(f)}: expected acquire or release`)
   },
   step: (held, op) => (held === (op === 'acquire') ? undefined : !held),

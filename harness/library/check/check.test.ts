@@ -261,6 +261,13 @@ describe('the built-in checkers', () => {
     assertValid(inSequence(['read', undefined, initial]), { model: 'register', initial }),
   )
 
+  test('a mutex that answers false was not acquired', async () => {
+    const history = (second: boolean) =>
+      inSequence(['acquire', undefined, true], ['acquire', undefined, second])
+    expect(await outcomeOf(history(false), { model: 'mutex' })).toBe('valid')
+    expect(await outcomeOf(history(true), { model: 'mutex' })).toBe('violation')
+  })
+
   test('take their levels and options', async () => {
     const skew = (['invoke', 'ok'] as const).flatMap((type) =>
       [0, 1].map((process) => ({
