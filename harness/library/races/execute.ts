@@ -1,6 +1,6 @@
 /** Runs one program under one schedule, and records its history. */
 import type fc from 'fast-check'
-import { copyValue, formatValue } from '../../../checkers/core/js-values.ts'
+import { copyValue, formatValue, isPlain } from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../errors.ts'
 import { BLOCKED, shorten } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
@@ -11,7 +11,10 @@ import { listThreads, nameThread, type Program, type ProgramCall } from './progr
 export interface Scheduler {
   /** Waits like a timer or a request: anything else may happen first. The label appears in the schedule of a race. */
   pause(label?: string): Promise<void>
-  /** Makes each method of a store or a client asynchronous. It pauses before the method runs, and before it answers. */
+  /**
+   * Makes each method of a store or a client asynchronous. It pauses before the method runs, and before it answers. It
+   * copies plain data, as a network does.
+   */
   wrap<T extends object>(dependency: T): AsyncMethods<T>
 }
 
@@ -52,6 +55,7 @@ export class Execution {
   private readonly open = new Set<ProgramCall>()
   private object: unknown
   private isDone = false
+  private isDisposed = false
   private failure: { readonly error: unknown } | undefined
   private steps = 0
   private wake = (): void => {}
@@ -111,6 +115,7 @@ export class Execution {
   }
 
   async dispose(): Promise<void> {
+    this.isDisposed = true
     if (this.object !== undefined) await this.subject.dispose?.(this.object)
   }
 
@@ -170,6 +175,8 @@ export class Execution {
   }
 
   private async pause(label?: string): Promise<void> {
+    // Nobody releases a pause after the run, and `dispose` may need the dependencies.
+    if (this.isDisposed) return
     const released = this.schedule.schedule(Promise.resolve())
     this.pauses.push(released)
     this.wake()
@@ -183,12 +190,15 @@ export class Execution {
     return {
       pause: (label = 'a pause ends') => this.pause(label),
       wrap: (dependency) =>
-        wrapMethods(dependency, async (name, args, run) => {
+        wrapMethods(dependency, async (name, args) => {
           const call = formatMethodCall(name, args)
+          const sent = args.map(copyData)
           await this.pause(`${call} runs`)
           let result: unknown
           try {
-            result = await run()
+            result = copyData(
+              await Reflect.apply(Reflect.get(dependency, name) as () => unknown, dependency, sent),
+            )
           } catch (error) {
             await this.pause(`${call} throws${describeValue(error)}`)
             throw error
@@ -199,6 +209,12 @@ export class Execution {
     }
   }
 }
+
+/** A real store shares no object with its caller. Sharing one would hide a lost update. */
+const copyData = (value: unknown): unknown =>
+  typeof value === 'object' && value !== null && (Array.isArray(value) || isPlain(value))
+    ? copyValue(value)
+    : value
 
 export const formatMethodCall = (name: string, args: readonly unknown[]): string =>
   `${name}(${args.map(formatAnything).join(', ')})`

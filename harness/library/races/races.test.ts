@@ -110,6 +110,48 @@ test('a call may wait for ever only where the model blocks it', async () => {
   expect(program.map(({ f }) => f).toSorted()).toEqual(['acquire', 'acquire', 'release'])
 })
 
+test('a lock that gives way after a real timer is caught', async () => {
+  const create = () => {
+    let free = 1
+    return {
+      acquire: async () =>
+        void (free-- > 0 || (await new Promise((done) => setTimeout(done, 100)))),
+    }
+  }
+  const model = defineModel({ init: 1, step: (free) => free > 0 && { state: free - 1 } })
+  const { outcome } = await findRaces({
+    create,
+    calls: { acquire: [] },
+    model,
+    programs: 10,
+    schedules: 1,
+    patienceMs: 300,
+    seed: 1,
+  })
+  expect(outcome).toBe('violation')
+})
+
+test('a store shares no object with its caller, and still answers during dispose', async () => {
+  const { program } = await findRaces({
+    create: (scheduler) => {
+      const store = scheduler.wrap(new Map([['row', { count: 0 }]]))
+      const next = async () => {
+        const row = (await store.get('row'))!
+        const count = ++row.count
+        await store.set('row', row)
+        return count
+      }
+      return { next, close: () => store.clear() }
+    },
+    dispose: (object) => object.close(),
+    calls: { next: [] },
+    model: counter,
+    programs: 10,
+    seed: 1,
+  })
+  expect(program).toHaveLength(2)
+})
+
 const searchCounter = (next: (scheduler: Scheduler) => unknown, more = {}) =>
   findRaces({
     create: (scheduler) => ({ next: () => next(scheduler) }),

@@ -143,6 +143,7 @@ const searchRaces = async <T, Names extends string, State>(
   if (typeof options.model !== 'object')
     throw new UsageError('model: expected { init, step }: an initial state and a step function')
   const { seed = wallTime().getTime() % 2 ** 31 } = options
+  if (!Number.isInteger(seed)) throw new UsageError(`seed: expected a whole number, found ${seed}`)
   const numbers = readNumbers(options)
   const search = new RaceSearch({
     ...numbers,

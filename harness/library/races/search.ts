@@ -35,16 +35,40 @@ const SHRINK_EFFORT = 10
 /** While shrinking, a blocked program gets only this long, ms. The result is confirmed with the whole patience. */
 const SHRINK_PATIENCE_MS = 20
 
+/** So many waiting runs stay alive until the search ends. */
+const MOST_WAITING = 200
+
 export class RaceSearch {
   executions = 0
   hasOverlap = false
   /** The first run without a verdict. */
   unknown: Failure | undefined
+  /** Runs that ended in a wait that the model allows. */
+  private readonly waiting: Execution[] = []
 
   constructor(private readonly plan: SearchPlan) {}
 
   /** The smallest violation that was found. */
   async find(): Promise<Failure | undefined> {
+    try {
+      return (await this.findAndShrink()) ?? (await this.judgeWaitingRuns())
+    } finally {
+      for (const execution of this.waiting) await execution.dispose()
+    }
+  }
+
+  /** A call that seemed to wait correctly may have been sleeping on a real timer. All such runs share one wait. */
+  private async judgeWaitingRuns(): Promise<Failure | undefined> {
+    const judged = await Promise.all(
+      this.waiting.map(async (execution) =>
+        this.toFailure(execution, await this.waitForVerdict(execution, this.plan.patienceMs)),
+      ),
+    )
+    const failures = judged.filter((failure) => failure !== undefined)
+    return failures.toSorted((a, b) => a.program.length - b.program.length)[0]
+  }
+
+  private async findAndShrink(): Promise<Failure | undefined> {
     const { maxCalls, schedules, patienceMs } = this.plan
     const first = await this.findProgram(maxCalls, patienceMs)
     if (first === undefined) return undefined
@@ -127,31 +151,31 @@ export class RaceSearch {
     this.executions++
     const execution = new Execution(this.plan.subject, program, schedule)
     try {
-      const judged = await this.runToVerdict(execution, patienceMs)
-      this.hasOverlap ||= execution.hasOverlap
-      const { trace, preemptions } = execution
-      const failure = { ...judged, program, trace: [...trace], preemptions }
-      if (judged.verdict.valid === false) return failure
-      if (judged.verdict.valid === 'unknown') this.unknown ??= failure
+      // A program may end in a wait that the model allows. Only the others are worth the patience now.
+      const isBlocked = (await execution.run(0)) === 'blocked' && execution.hasOpenCalls
+      if (!isBlocked || this.plan.judge(execution.eventsWithBlockedCalls()).verdict.valid !== true)
+        return this.toFailure(execution, await this.waitForVerdict(execution, patienceMs))
+      if (this.waiting.length < MOST_WAITING) this.waiting.push(execution)
       return undefined
     } finally {
-      await execution.dispose()
+      this.hasOverlap ||= execution.hasOverlap
+      if (this.waiting.at(-1) !== execution) await execution.dispose()
     }
   }
 
-  private async runToVerdict(execution: Execution, patienceMs: number) {
+  private toFailure(
+    { program, trace, preemptions }: Execution,
+    judged: Judged & Pick<Failure, 'isDeadlock'>,
+  ): Failure | undefined {
+    const failure = { ...judged, program, trace: [...trace], preemptions }
+    if (judged.verdict.valid === 'unknown') this.unknown ??= failure
+    return judged.verdict.valid === false ? failure : undefined
+  }
+
+  private async waitForVerdict(execution: Execution, patienceMs: number) {
     const { judge } = this.plan
-    const judgeSoFar = () => ({ ...judge(execution.events()), isDeadlock: false })
-    const judgeWaiting = () =>
-      execution.hasOpenCalls ? judge(execution.eventsWithBlockedCalls()) : undefined
-    let ending = await execution.run(0)
-    if (ending === 'blocked') {
-      // A program may end in a wait that the model allows. Only the others are worth the patience.
-      const waiting = judgeWaiting()
-      if (waiting?.verdict.valid === true) return { ...waiting, isDeadlock: false }
-      ending = await execution.run(patienceMs)
-    }
-    const soFar = judgeSoFar()
+    const ending = await execution.run(patienceMs)
+    const soFar = { ...judge(execution.events()), isDeadlock: false }
     if (ending === 'done' || soFar.verdict.valid === false) return soFar
     if (!execution.hasOpenCalls)
       throw new UsageError(`create: it did not return within ${this.plan.patienceMs} ms`)
@@ -159,7 +183,7 @@ export class RaceSearch {
       const message = `the calls had not returned after ${MOST_STEPS} pauses`
       return { ...soFar, verdict: recordUnjudged('history', { code: 'undecided', message }) }
     }
-    const { history, verdict } = judgeWaiting()!
+    const { history, verdict } = judge(execution.eventsWithBlockedCalls())
     const anomalies = verdict.anomalies.map((anomaly) => ({ ...anomaly, type: 'deadlock' }))
     return { history, verdict: { ...verdict, anomalies }, isDeadlock: verdict.valid === false }
   }
