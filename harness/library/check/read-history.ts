@@ -35,6 +35,8 @@ export const readHistory = (recording: Recording, anonymous: Anonymous): History
   throw new UsageError('history: expected a recorder, or a list of events')
 }
 
+const EVENT_MEMBERS = ['type', 'process', 'f', 'key', 'value', 'time', 'index', 'node', 'error']
+
 const buildHistory = (events: readonly HistoryEvent[]): History => {
   const builder = new HistoryBuilder()
   events.forEach((event, at) => {
@@ -43,6 +45,9 @@ const buildHistory = (events: readonly HistoryEvent[]): History => {
       const isProcess = process === 'nemesis' || (Number.isInteger(process) && process >= 0)
       if (typeof f !== 'string' || !isProcess)
         throw new HistoryError('expected { type, process, f, value }, where process is a number')
+      const unknown = Object.keys(event).find((name) => !EVENT_MEMBERS.includes(name))
+      if (unknown !== undefined)
+        throw new HistoryError(`unknown member ${unknown}; a result is the value of its completion`)
       builder.add({ ...event, value: toRecordable(event.value) } satisfies EventInput)
     } catch (error) {
       if (!(error instanceof HistoryError || error instanceof UncomparableValue)) throw error

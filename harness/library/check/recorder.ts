@@ -1,6 +1,6 @@
 /** Records the calls of a test as a history. */
 import type { EventInput, Key } from '../../../checkers/core/history/history.ts'
-import { toRecordable, UncomparableValue } from '../../../checkers/core/js-values.ts'
+import { toRecordable } from '../../../checkers/core/js-values.ts'
 import { monotonicMs } from '../../clock.ts'
 import { messageOf, UsageError } from '../../errors.ts'
 
@@ -86,6 +86,9 @@ export interface RecordedEvent extends RecordedCall {
  * ```
  */
 export const recorder = (options: RecorderOptions = {}): Recorder => {
+  const unknown = Object.keys(options).find((name) => name !== 'errors')
+  if (unknown !== undefined)
+    throw new UsageError(`recorder: unknown option ${unknown}; expected errors`)
   const log = new EventLog(options)
   return {
     ...makeCaller((call, run) => log.record(call, run)),
@@ -113,6 +116,7 @@ export const wrapMethods = <T extends object>(
 ): AsyncMethods<T> =>
   new Proxy({} as AsyncMethods<T>, {
     has: (_, name) => name in object,
+    set: (_, name, value) => Reflect.set(object, name, value),
     get: (_, name) => {
       const member: unknown = Reflect.get(object, name)
       if (typeof member !== 'function' || name === 'constructor') return member
@@ -165,7 +169,8 @@ class EventLog {
       result = await run()
     } catch (error) {
       const outcome = this.classify(error, asked)
-      if (outcome === 'result') addResult(error)
+      if (outcome === 'result')
+        addResult(typeof Object(error).stack === 'string' ? error : { thrown: error })
       else add({ type: outcome === 'failed' ? 'fail' : 'info', value, error: messageOf(error) })
       throw error
     }
@@ -178,6 +183,9 @@ class EventLog {
       throw this.refuse(
         "record: expected a call such as { f: 'write', value: 1 } as the first argument",
       )
+    const unknown = Object.keys(call).find((name) => !['f', 'key', 'value'].includes(name))
+    if (unknown !== undefined)
+      throw this.refuse(`record ${call.f}: unknown member ${unknown}; expected f, key and value`)
     // A promise has begun already, so its start would be recorded too late.
     if (typeof run !== 'function')
       throw this.refuse(
@@ -203,16 +211,21 @@ class EventLog {
     const { errors } = this.options
     // By name, because a CommonJS test has its own copy of the class.
     if (errors === undefined) return Object(error).name === 'DefiniteError' ? 'failed' : 'unknown'
-    const outcome = typeof errors === 'function' ? errors(error, call) : errors
+    const outcome =
+      typeof errors === 'function' ? this.guard('errors', () => errors(error, call)) : errors
     if (['unknown', 'failed', 'result'].includes(outcome)) return outcome
     throw this.refuse(`errors: expected unknown, failed or result, found ${String(outcome)}`)
   }
 
   private snapshot(what: string, value: unknown): unknown {
+    return this.guard(what, () => toRecordable(value))
+  }
+
+  private guard<T>(what: string, work: () => T): T {
     try {
-      return toRecordable(value)
+      return work()
     } catch (error) {
-      throw error instanceof UncomparableValue ? this.refuse(`${what}: ${error.message}`) : error
+      throw this.refuse(`${what}: ${messageOf(error)}`)
     }
   }
 
