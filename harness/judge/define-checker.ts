@@ -60,7 +60,8 @@ const unknown = (what: string): Verdict => ({ valid: 'unknown', reason: `the che
 
 /** Users' files are not type-checked when they are loaded. */
 const findProblem = (verdict: Verdict | undefined): string | undefined => {
-  if (verdict?.valid === true) return undefined
+  if (verdict?.valid === true)
+    return Object(verdict).anomalies?.length > 0 ? 'returned valid: true with anomalies' : undefined
   if (verdict?.valid === 'unknown')
     return typeof verdict.reason === 'string' ? undefined : 'returned unknown without a reason'
   if (verdict?.valid !== false)

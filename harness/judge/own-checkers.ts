@@ -7,6 +7,7 @@ import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { Workload } from '../plugin/workload.ts'
+import { suggestion } from '../suggestion.ts'
 
 /** The TypeScript or JavaScript files from which a run takes plug-ins. */
 export const listRunFiles = ({
@@ -23,7 +24,7 @@ export const listRunFiles = ({
 export const chooseOwnCheckers = (
   run: Omit<SystemSpec, 'system'> & Pick<RunSpec, 'checkers'>,
   workload: Workload,
-  { checkers }: Catalog,
+  { checkers, workloads }: Catalog,
 ): string[] => {
   const gone = run.checkers?.find((name) => checkers.get(name)?.origin === undefined)
   if (gone !== undefined)
@@ -34,6 +35,13 @@ export const chooseOwnCheckers = (
   const own = [...checkers].filter(
     ([, { origin }]) => origin && files.includes(resolve(origin.file)),
   )
+  // With a misspelled data type, a checker would never run.
+  const known: string[] = [workload, ...workloads.values()].map(({ client }) => client)
+  for (const [name, { dataType }] of own)
+    if (dataType !== undefined && !known.includes(dataType))
+      throw new UsageError(
+        `checker ${name}: unknown dataType ${JSON.stringify(dataType)}${suggestion(dataType, [...new Set(known)])}`,
+      )
   return listSuitable(workload, new Map(own))
 }
 

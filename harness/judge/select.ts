@@ -7,6 +7,7 @@ import type { Checker } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import type { Model } from '../../checkers/core/model.ts'
 import { availability } from '../../checkers/run/availability.ts'
+import { stats } from '../../checkers/run/stats.ts'
 import { loadPlugIn } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import { ALL, chooseCheckers, chosenModel, noModel, OptionError } from './choose.ts'
@@ -81,7 +82,8 @@ const chooseWithFile = async (
   const { model: name, hasRealTime: _, ...settings } = choice
   if (!isModelFile(name)) return chooseCheckers(choice)
   const { model, checkers } = await loadModelFile(name)
-  if (model !== undefined) return chooseCheckers(choice, model)
+  // A user's model does not tell which operations are reads, so each kind must have succeeded.
+  if (model !== undefined) return { ...(await chooseCheckers(choice, model)), stats: stats() }
   if (Object.keys(settings).length > 0)
     throw new OptionError(`--model ${name}: your own checkers take no levels or other settings`)
   return Object.fromEntries([...checkers].map(([own, { check }]) => [own, check]))
