@@ -1,6 +1,6 @@
 /** What a call returns, and the error that carries the same when the call fails. */
 import type { RunSize } from '../../../results/finding.ts'
-import type { Outcome, Reason } from '../../../results/outcome.ts'
+import { errorsOf, type Outcome, type Reason } from '../../../results/outcome.ts'
 import type { FoundAnomaly } from '../../../results/run.ts'
 import type { KeptNode } from '../../cluster/cluster.ts'
 
@@ -40,9 +40,15 @@ export interface Finding {
   readonly after: RunSize
 }
 
-const describeFailure = ({ outcome }: Result): string =>
+const describeFailure = ({ outcome, reasons, anomalies }: Result): string =>
   ({
-    violation: 'the system broke its promise',
+    violation: [
+      'the system broke its promise',
+      ...anomalies.slice(0, 1).map(({ type }) => `found ${type}`),
+      ...errorsOf({ reasons })
+        .slice(0, 1)
+        .map(({ message }) => `also an error: ${message}`),
+    ].join('; '),
     unknown: 'there is no verdict, so nothing is proven',
     error: 'there is no verdict, because of an error',
     interrupted: 'it was aborted before it had a verdict',
