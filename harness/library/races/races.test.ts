@@ -115,7 +115,7 @@ test('a lock that gives way after a real timer is caught', async () => {
     let free = 1
     return {
       acquire: async () =>
-        void (free-- > 0 || (await new Promise((done) => setTimeout(done, 100)))),
+        void (free-- > 0 || (await new Promise<void>((done) => setTimeout(done, 100)))),
     }
   }
   const model = defineModel({ init: 1, step: (free) => free > 0 && { state: free - 1 } })
