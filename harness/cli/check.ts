@@ -41,7 +41,10 @@ const options = {
     alias: 'm',
   },
   workload: { type: 'text', summary: 'file of the workload, if the run used one of your own' },
-  'plug-in': { ...several, summary: 'file that exports your own checkers or workloads' },
+  'plug-in': {
+    ...several,
+    summary: 'file that exports your own faults, checkers, workloads or templates',
+  },
   consistency: {
     ...several,
     summary:
