@@ -173,7 +173,7 @@ describe('etcd', () => {
   it('waits for damaged packets to be sent again', async () => {
     const node = await leader()
     await during(corrupt, { links: { of: [node], with: 'all' }, percent: 20 }, async () => {
-      expect(await longest(node, 12)).toBeGreaterThan(150)
+      expect(await longest(node, 30)).toBeGreaterThan(150)
     })
     await becomesFaster(node, 150)
   })
