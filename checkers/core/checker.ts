@@ -64,6 +64,8 @@ export const unknownCodes = [
   'starved-host',
   /** A node was killed, and neither by a fault nor for lack of memory. */
   'killed-from-outside',
+  /** The system seemed to fail while the controller had no contact with its containers. */
+  'lost-contact',
 ] as const
 export type UnknownCode = (typeof unknownCodes)[number]
 

@@ -42,18 +42,20 @@ export const withinTolerance = (check: Checker): Checker =>
     if (verdict.valid !== false) return verdict
     const loss = readEpisodes(history).find((one) => one.harm === 'deletes-data' && isForced(one))
     if (loss === undefined) return verdict
-    const [first, ...rest] = verdict.anomalies.filter((one) => precedes(one, loss, history))
+    const [first, ...rest] = verdict.anomalies.filter((one) =>
+      precedes(one, loss.requestedAt, history),
+    )
     if (first !== undefined) return { ...verdict, anomalies: [first, ...rest] }
     const { type, summary } = verdict.anomalies[0]
     return beyondTolerance(loss, `the history shows ${type}: ${summary}`)
   }, check)
 
-/** Whether all operations of the proof had completed before the fault began. O(events) */
-const precedes = ({ ops, time }: Anomaly, { requestedAt }: Episode, history: History): boolean => {
-  if (ops.length === 0) return time !== undefined && time < requestedAt
+/** Whether all operations of the proof had completed before a time (ns). O(events) */
+export const precedes = ({ ops, time }: Anomaly, limit: number, history: History): boolean => {
+  if (ops.length === 0) return time !== undefined && time < limit
   const proof = new Set(ops)
   for (const { invoke, completion } of history.operations())
-    if (proof.has(invoke.index) && (completion === undefined || completion.time >= requestedAt))
+    if (proof.has(invoke.index) && (completion === undefined || completion.time >= limit))
       return false
   return true
 }

@@ -167,6 +167,8 @@ export type Observation =
   | { readonly kind: 'logged-error'; readonly node: string; readonly logLine: string }
   /** While the system failed to recover, schism's timers were late for this share of the time, at this load. */
   | { readonly kind: 'host'; readonly lateShare: number; readonly loadPerCore: number }
+  /** The controller had no contact with its containers for this time until now. If it is final, the run ends. */
+  | { readonly kind: 'outage'; readonly forMs: number; readonly isFinal?: true }
   | {
       readonly kind: 'warning'
       readonly message: string

@@ -56,9 +56,19 @@ export interface ContainerAddress {
   readonly ports: readonly number[]
 }
 
+/** How a process reaches containers whose addresses it cannot route to (`docker/tunnel/proxy.ts`). */
+export interface Route {
+  /** The proxy's ports on the loopback interface. */
+  readonly proxyPort: number
+  readonly dataPort: number
+  readonly addresses: readonly string[]
+}
+
 /** For users who drive a cluster from their own code. Covers helpers too. */
 export interface ContainerAccess {
   list(): Promise<readonly ContainerAddress[]>
+  /** For `redirectSockets` in another process; undefined if it reaches the containers directly. */
+  findRoute(): Route | undefined
   /** The last lines that a container has printed, across restarts. */
   readLog(name: string, lines: number): Promise<readonly string[]>
   /** As `Cluster.exec`. */
@@ -67,7 +77,20 @@ export interface ContainerAccess {
   requireAbilities(fault: string, needs: readonly Ability[]): Promise<void>
 }
 
+export type Outage = Extract<Observation, { readonly kind: 'outage' }>
+
+/** The controller's contact with a cluster that does not run in its own process. */
+export interface Contact {
+  /** Aborts with an EnvironmentError when contact is lost for good. */
+  readonly lost: AbortSignal
+  /** Reports each outage when it ends. @returns a function that stops it */
+  watch(onOutage: (outage: Outage) => void): () => void
+  /** Returns when the cluster has answered, or contact is lost. All outages until now are reported by then. */
+  confirm(): Promise<void>
+}
+
 export interface RunningCluster extends Cluster {
+  readonly contact?: Contact
   /** Absent if the nodes are not containers. */
   readonly access?: ContainerAccess
   /** For the report: engine, kernel, image and digest, subnet. */

@@ -4,6 +4,7 @@ import type { Checker } from '../../checkers/core/checker.ts'
 import { answers } from '../../checkers/run/answers.ts'
 import { completion } from '../../checkers/run/completion.ts'
 import { faultsTookEffect } from '../../checkers/run/faults.ts'
+import { exceptOutages } from '../../checkers/run/outage.ts'
 import { performanceWithin } from '../../checkers/run/performance.ts'
 import { processes } from '../../checkers/run/processes.ts'
 import { progressWithin } from '../../checkers/run/progress.ts'
@@ -91,7 +92,10 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const isScripted = run.schedule.calls !== undefined
   const wrapped = Object.entries<Checker>(checkers).map(([name, check]) => [
     name,
-    withinTolerance(isScripted ? forScript(check, workload.safe) : check),
+    exceptOutages(
+      check === progress || check === performance ? 'liveness' : 'final reads',
+      withinTolerance(isScripted ? forScript(check, workload.safe) : check),
+    ),
   ])
   return { ...plan, checkers: withRunCheckers(run, Object.fromEntries(wrapped)) }
 }
@@ -104,9 +108,12 @@ export const withRunCheckers = (
   { schedule, lenientFaults, cluster }: RunRecord,
   own: Checkers,
 ): Checkers => {
-  const first = { 'run-processes': withinTolerance(processes), 'run-answers': answers }
+  const first = {
+    'run-processes': exceptOutages('exits', withinTolerance(processes)),
+    'run-answers': answers,
+  }
   const last = {
-    'run-recovery': recovery,
+    'run-recovery': exceptOutages('liveness', recovery),
     'run-completion': completion,
     'run-faults': faultsTookEffect({
       planned: schedule.episodes.length,

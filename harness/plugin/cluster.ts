@@ -10,8 +10,19 @@ import type { Processes } from './capabilities/processes.ts'
 import type { Resources } from './capabilities/resources.ts'
 import type { Traffic } from './capabilities/traffic.ts'
 import type { Versions } from './capabilities/versions.ts'
-import type { ClusterNode } from './members.ts'
+import type { ClusterNode, Endpoint } from './members.ts'
 import type { Random } from './random.ts'
+
+/**
+ * The way to containers whose addresses this machine cannot route to. Node's own sockets use it by themselves; other
+ * programs, threads and native drivers need one of these.
+ */
+export interface Tunnel {
+  /** The URL of a SOCKS5 proxy that reaches all nodes, such as `socks5://127.0.0.1:40123`. */
+  readonly proxy: string
+  /** A local address that leads to the endpoint of a node. It refuses connections while the node does. */
+  forward(endpoint: Endpoint): Promise<Endpoint>
+}
 
 /**
  * A running cluster. Capabilities that this kind of cluster lacks are absent. What a capability needs of the machine
@@ -34,6 +45,8 @@ export interface Cluster {
   readonly logs?: Logs
   /** Client connections to nodes of a reference system. */
   readonly messages?: Messages
+  /** Absent if every program on this machine reaches the nodes directly. */
+  readonly tunnel?: Tunnel
   /** Random stream of the current fault episode, for targets such as `one` and `minority`; absent outside a run. */
   readonly random?: Random
   /** Monotonic time of the cluster in ms. It is virtual in a simulation. */

@@ -24,8 +24,13 @@ export interface Peer extends Member {
   readonly version?: string
 }
 
+export interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
+
 /** A node of a running cluster. */
 export interface ClusterNode extends Peer {
-  /** The address at which the harness reaches one of the node's ports. */
-  endpoint(port: number): { readonly host: string; readonly port: number }
+  /** The address at which this process reaches one of the node's ports. For other processes, see `Cluster.tunnel`. */
+  endpoint(port: number): Endpoint
 }

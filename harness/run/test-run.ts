@@ -34,16 +34,17 @@ import { Recorder } from '../recorder.ts'
 import { listNeeds } from '../schedule/generate.ts'
 import { Injector, STOPPED } from '../schedule/injector.ts'
 import { healAll } from '../schedule/performer.ts'
-import { Triggers, waitsForLogs } from '../schedule/triggers.ts'
+import { Triggers } from '../schedule/triggers.ts'
 import { AnswerTracker } from './answers.ts'
 import { runClients } from './clients.ts'
+import { ContactWatch } from './contact-watch.ts'
 import type { RunContext } from './context.ts'
 import { Ending } from './ending.ts'
 import { Interpreter } from './interpreter.ts'
 import { shapeChecks } from './shapes.ts'
 import { StallDetector } from './stall.ts'
 import { Suspects } from './suspects.ts'
-import { watchClocks, watchLeaders } from './watchers.ts'
+import { followLogs, watchClocks, watchLeaders } from './watchers.ts'
 
 /** Usual deadline for the cluster to become ready, at its start and after the last heal; ms. */
 export const READY_MS = 60_000
@@ -69,7 +70,8 @@ export class TestRun {
   private readonly suspects: Suspects | undefined
   private readonly safe: ReadonlySet<string>
   private readonly nodeFailure = new AbortController()
-  /** Aborts when the user interrupts the run, or when a node has failed for good. */
+  private readonly contact: ContactWatch
+  /** Aborts when the user interrupts the run, a node has failed for good, or contact is lost. */
   private readonly signal: AbortSignal
   private nodeWatch: NodeWatch | undefined
   private exits = 0
@@ -98,7 +100,8 @@ export class TestRun {
     this.safe = new Set(this.workload.safe)
     this.answers = new AnswerTracker(this.safe)
     this.suspects = run.progress ? undefined : new Suspects(milliseconds(run.operationTimeoutMs))
-    this.signal = AbortSignal.any([options.signal, this.nodeFailure.signal])
+    this.contact = new ContactWatch(this.clock, (outage) => this.recorder.recordObservation(outage))
+    this.signal = AbortSignal.any([options.signal, this.nodeFailure.signal, this.contact.lost])
     this.recorder = new Recorder({
       clock: this.clock,
       log,
@@ -124,7 +127,7 @@ export class TestRun {
     const reported = new Set<unknown>()
     for (const work of [execute, () => this.heal(), finish])
       try {
-        await environment.drive(work())
+        await environment.drive(this.contact.guard(work))
       } catch (error) {
         if (error instanceof EventStorm) {
           // Says something about the system, and would go on while faults are healed.
@@ -210,7 +213,8 @@ export class TestRun {
       version: run.systemVersion,
       ...(run.image === undefined ? {} : { image: run.image }),
     })
-    await this.cluster.awaitReady(system.readyMs ?? READY_MS, options.signal)
+    this.contact.begin(this.cluster.contact)
+    await this.cluster.awaitReady(system.readyMs ?? READY_MS, this.signal)
     options.printLine(`cluster ready in ${((clock.now() - begun) / 1e9).toFixed(1)} s`)
     // Histories start here, so that their times do not depend on how long images took to build.
     const origin = environment.restart?.()
@@ -229,7 +233,7 @@ export class TestRun {
     const signal = AbortSignal.any([this.signal, stopped.signal, this.writeFailure.signal])
     recorder.recordObservation({ kind: 'phase', phase: 'main' })
     const interpreter = this.startClients(cluster, run.concurrency)
-    const unfollow = await this.followLogs(cluster)
+    const unfollow = await followLogs(cluster, run.schedule, this.triggers)
     const injector = new Injector({
       schedule: run.schedule,
       faults,
@@ -265,14 +269,6 @@ export class TestRun {
     if (this.stopped.signal.aborted) return
     this.recorder.recordObservation({ kind: 'stopped', anomaly })
     this.stopped.abort(STOPPED)
-  }
-
-  /** Passes the nodes' output to triggers that wait for log lines. @returns a function that stops it */
-  private async followLogs(cluster: RunningCluster): Promise<() => void> {
-    if (!waitsForLogs(this.run.schedule)) return () => {}
-    if (cluster.logs === undefined)
-      throw new EnvironmentError('triggers on log lines do not work on this kind of cluster')
-    return cluster.logs.follow((line) => this.triggers.handleLine(line))
   }
 
   private createEnding(cluster: RunningCluster): Ending {
@@ -373,6 +369,7 @@ export class TestRun {
 
   close(): void {
     this.closed = true
+    this.contact.end()
     this.recorder.close()
   }
 

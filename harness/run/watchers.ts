@@ -1,8 +1,11 @@
-/** Samples the leaders and the clocks of a cluster during a run, and records them in the history. */
+/** Watches the leaders, the clocks and the logs of a cluster during a run. */
+import type { RunRecord } from '../../results/run.ts'
 import { type Clock, milliseconds, sleep } from '../clock.ts'
+import { EnvironmentError } from '../errors.ts'
 import type { ClockReading } from '../plugin/capabilities/clocks.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Recorder } from '../recorder.ts'
+import { type Triggers, waitsForLogs } from '../schedule/triggers.ts'
 
 /** Interval for asking the system for its leader; ms. */
 const LEADERS_MS = 250
@@ -16,6 +19,18 @@ export interface WatchContext {
   readonly recorder: Recorder
   /** Ends the watching. */
   readonly signal: AbortSignal
+}
+
+/** Passes the nodes' output to triggers that wait for log lines. @returns a function that stops it */
+export const followLogs = async (
+  { logs }: Cluster,
+  schedule: RunRecord['schedule'],
+  triggers: Triggers,
+): Promise<() => void> => {
+  if (!waitsForLogs(schedule)) return () => {}
+  if (logs === undefined)
+    throw new EnvironmentError('triggers on log lines do not work on this kind of cluster')
+  return logs.follow((line) => triggers.handleLine(line))
 }
 
 /** Records every change of leader. */

@@ -77,6 +77,7 @@ const observations: readonly Observation[] = [
   { kind: 'protocol-error', node: 'n1', message: 'printed a text' },
   { kind: 'logged-error', node: 'n1', logLine: 'error' },
   { kind: 'host', lateShare: 0, loadPerCore: 1 },
+  { kind: 'outage', forMs: 1, isFinal: true },
   { kind: 'warning', message: 'late' },
   {
     kind: 'probe',

@@ -182,10 +182,12 @@ export const createEnvironment = async (
   await chooseCluster(found, run.cluster, () => false)
   if (found.cluster !== undefined) return found.cluster.createEnvironment(run)
   if (run.cluster === 'sim') return simulatedEnvironment(run)
-  const { requireEngine, requireLocalEngine } = await import('../cluster/docker/require-engine.ts')
+  const { requireEngine, requireAnsweringEngine } = await import(
+    '../cluster/docker/require-engine.ts'
+  )
   if (run.cluster === 'vm') {
     const { machineEnvironment } = await import('../vm/machine.ts')
-    const work = [machineEnvironment(found.source!, machine), requireLocalEngine()] as const
+    const work = [machineEnvironment(found.source!, machine), requireAnsweringEngine()] as const
     return (await settleAll(work))[0]
   }
   if (containers !== undefined) return realEnvironment(containers)

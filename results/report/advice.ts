@@ -53,6 +53,7 @@ const advice: AdviceTable = {
   'starved-host':
     'Run the test again on a machine that is less busy, or with a lower rate (--rate).',
   'killed-from-outside': 'Find out which process has killed the node, and run the test again.',
+  'lost-contact': 'Check the connection to the engine with schism doctor, and run the test again.',
   undecided: undefined,
   'out-of-time':
     'Give the checkers more time; the history is kept: schism check RUN --check-timeout 10m. In the next run, ' +

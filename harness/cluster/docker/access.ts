@@ -1,4 +1,5 @@
 /** Gives a user's own code the addresses, ports and logs of containers, and runs commands in them. */
+
 import { defined } from '../../../results/defined.ts'
 import { EnvironmentError } from '../../errors.ts'
 import type { Member } from '../../plugin/members.ts'
@@ -10,6 +11,7 @@ import { runCommand } from './channel.ts'
 import type { Engine } from './engine.ts'
 import { lastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
+import type { OpenTunnel } from './tunnel/tunnel.ts'
 
 interface AccessParts {
   readonly hosts: readonly { readonly engine: Engine; readonly agent: Agent }[]
@@ -18,6 +20,7 @@ interface AccessParts {
   readonly members: readonly Member[]
   /** Absent if schism has not started the containers. */
   readonly request?: Pick<ClusterRequest, 'system' | 'needs'>
+  readonly tunnel: OpenTunnel | undefined
 }
 
 export const containerAccess = (parts: AccessParts): ContainerAccess => {
@@ -40,6 +43,7 @@ export const containerAccess = (parts: AccessParts): ContainerAccess => {
   }
   return {
     list: () => Promise.all(nodes.map(describe)),
+    findRoute: () => parts.tunnel?.route,
     readLog: async (name, lines) => {
       const node = findNode(nodes, name)
       const versions = [...node.earlier, node.container]

@@ -31,6 +31,8 @@ export interface Agent {
   /** Files of a process' control groups, named `CONTROLLER/FILE`, as lines `CONTROLLER FILE LINE`. */
   readGroups(pid: number, files: readonly string[]): Promise<string>
   readonly memory: Memory
+  /** Aborts with the reason when the connection has broken and cannot be opened again. */
+  readonly gone: AbortSignal
   close(): void
 }
 
@@ -131,6 +133,8 @@ class AgentChannel implements Agent {
   #complaint = ''
   #lastId = 0
   #isClosed = false
+  readonly #gone = new AbortController()
+  readonly gone = this.#gone.signal
 
   readonly memory = memoryOf(async (text) => {
     const answer = await this.#request(text)
@@ -227,7 +231,7 @@ class AgentChannel implements Agent {
       (error: Error) => {
         // The next request tries again; this one has its answer.
         this.#channel = undefined
-        request.reject(error)
+        this.#giveUp(request, error)
       },
     )
   }
@@ -235,7 +239,7 @@ class AgentChannel implements Agent {
   #open(): Promise<Channel> {
     this.#unread = ''
     return openChannel(this.#engine, this.#container, ['perl', '-e', agentProgram()], {
-      onOutput: (text) => this.#read(text),
+      onOutput: (bytes) => this.#read(bytes.toString()),
       onErrorOutput: (text) => {
         this.#complaint = text.trim()
       },
@@ -261,8 +265,13 @@ class AgentChannel implements Agent {
     if (this.#pending.size === 0) this.run(['true']).catch(() => {})
     for (const [id, request] of this.#pending) {
       if (request.attempts < 2) this.#send(id)
-      else request.reject(this.#broken(this.#complaint || 'the connection ended twice'))
+      else this.#giveUp(request, this.#broken(this.#complaint || 'the connection ended twice'))
     }
+  }
+
+  #giveUp(request: Request, error: Error): void {
+    if (!this.#isClosed) this.#gone.abort(error)
+    request.reject(error)
   }
 
   #failAll(reason: string): void {

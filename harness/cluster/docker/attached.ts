@@ -5,6 +5,7 @@
  * They have no holder (`node.ts`): a restart gives them a new network namespace, and their owner may remove them at any
  * time. So `refresh` must precede each use.
  */
+
 import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
 import { UsageError } from '../../errors.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
@@ -34,8 +35,11 @@ import { nodeProcesses } from './processes.ts'
 import { awaitReady } from './ready.ts'
 import { nodeResources } from './resources.ts'
 import type { Addresses } from './subnet.ts'
-import { refuseRemote } from './support.ts'
+import { addressesIn } from './traffic/places.ts'
 import { nodeTraffic } from './traffic/traffic.ts'
+import { closingForwards } from './tunnel/processes.ts'
+import { isRoutable } from './tunnel/routable.ts'
+import { type OpenTunnel, RELAY, startTunnel } from './tunnel/tunnel.ts'
 
 export interface AttachRequest extends Pick<ClusterRequest, 'runId' | 'progress' | 'signal'> {
   /** Node name → ID or name of a container. */
@@ -55,17 +59,27 @@ export interface AttachedCluster {
 export const attachCluster = async (request: AttachRequest): Promise<AttachedCluster> => {
   const { runId } = request
   const engine = openEngine()
-  refuseRemote(await describeEngine(engine))
+  await describeEngine(engine)
   const containers = await inspectAll(engine, request.containers)
   await removeLeftovers(engine, request)
   const image = await ensureBuilt(engine, 'agent', { packages: agentPackages }, request)
   const labels = labelsOfRun(runId)
   const name = containerName(runId, 'agent')
   const storage = agentStorage('plain', new Map(), labels)
+  let agent: Agent | undefined
+  let attached: Attached | undefined
   try {
-    const agent = await startAgent(engine, { name, image: image.name, labels, storage })
-    return new Attached(engine, agent, containers, request)
+    agent = await startAgent(engine, { name, image: image.name, labels, storage })
+    const [first] = listPlaces(containers)
+    const isDirect = first === undefined || (await isRoutable(agent, first, first.host.ipv4))
+    // In the engine's own network, the relay reaches all networks, and has the address that published ports use too.
+    const relay = { name: containerName(runId, RELAY), image: image.name, labels, network: 'host' }
+    const listAddresses = () => attached?.listAddresses() ?? []
+    const started = isDirect ? undefined : await startTunnel(engine, { ...relay, listAddresses })
+    attached = new Attached(engine, agent, started?.tunnel, containers, request)
+    return attached
   } catch (error) {
+    agent?.close()
     await succeeds(removeRun(engine, runId))
     throw error
   }
@@ -102,17 +116,22 @@ class Attached implements AttachedCluster {
   constructor(
     private readonly engine: Engine,
     private readonly agent: Agent,
+    private readonly tunnel: OpenTunnel | undefined,
     private containers: readonly Inspected[],
     private readonly request: AttachRequest,
   ) {
     this.nodes = containers.map((container) => nodeOf(engine, container))
-    this.links = linksOf(agent, containers)
+    this.links = linksOf(agent, tunnel, containers)
     this.limits = limitsOf(engine, agent, this.nodes, request)
     this.running = this.describe()
   }
 
   findObstacle(fault: PlannedFault, active: readonly PlannedFault[]): string | undefined {
     return this.describeRemoval() ?? findObstacle(fault, active, this.containers)
+  }
+
+  listAddresses(): readonly string[] {
+    return listPlaces(this.containers).flatMap(({ addresses }) => addressesIn(addresses))
   }
 
   private describeRemoval(): string | undefined {
@@ -136,7 +155,7 @@ class Attached implements AttachedCluster {
       const kept = now.map((one) => Object.assign(findNode(nodes, one.name), nodeOf(engine, one)))
       nodes.splice(0, nodes.length, ...kept)
       // The kernel gives the process ID of a container that has ended to another process, whose network is not ours.
-      if (listPids(now) !== listPids(before)) this.links = linksOf(agent, now)
+      if (listPids(now) !== listPids(before)) this.links = linksOf(agent, this.tunnel, now)
       if (now.length === before.length) return
       this.limits.clocks.close()
       this.limits = limitsOf(engine, agent, nodes, this.request)
@@ -144,11 +163,11 @@ class Attached implements AttachedCluster {
   }
 
   private describe(): RunningCluster {
-    const { engine, agent, nodes, exits } = this
+    const { engine, agent, nodes, exits, tunnel } = this
     const attached = this
-    const processes = nodeProcesses(engine, agent, nodes, exits)
+    const processes = closingForwards(nodeProcesses(engine, agent, nodes, exits), nodes, tunnel)
     const members = nodes.map(memberOf)
-    const access = containerAccess({ hosts: [{ engine, agent }], nodes, members })
+    const access = containerAccess({ hosts: [{ engine, agent }], nodes, members, tunnel })
     const list = async () => {
       await this.refresh()
       const found = await access.list()
@@ -173,6 +192,7 @@ class Attached implements AttachedCluster {
         return attached.limits.resources
       },
       processes,
+      ...(tunnel && { tunnel }),
       facts: {},
       access: { ...access, list },
       uptimeMs: monotonicMs,
@@ -185,6 +205,7 @@ class Attached implements AttachedCluster {
       saveLogs: (folder) => saveLogs(nodes, folder),
       down: async () => {
         this.limits.clocks.close()
+        tunnel?.close()
         agent.close()
         await removeRun(engine, this.request.runId)
       },
@@ -260,14 +281,21 @@ const memberOf = ({ name, addresses: { ipv4: host } }: DockerNode): ClusterNode 
 })
 
 /** Only containers with an address of their own: another one may be in the network namespace of this machine. */
-const linksOf = (agent: Agent, containers: readonly Inspected[]) => {
-  const places = containers.flatMap((container) => {
+const listPlaces = (containers: readonly Inspected[]) =>
+  containers.flatMap((container) => {
     const { name, info } = container
     const found = findAddresses(container)
     if (found === undefined || info.State.Pid <= 0) return []
     return [{ name, pid: info.State.Pid, addresses: found.own, host: found.host }]
   })
-  const ends = { members: places, host: places[0]?.host ?? LOOPBACK }
+
+const linksOf = (
+  agent: Agent,
+  tunnel: OpenTunnel | undefined,
+  containers: readonly Inspected[],
+) => {
+  const places = listPlaces(containers)
+  const ends = { members: places, host: places[0]?.host ?? LOOPBACK, tunnel }
   return { network: nodeNetwork(() => agent, ends), traffic: nodeTraffic(() => agent, ends) }
 }
 

@@ -1,14 +1,14 @@
-/** Runs commands inside containers: one whose input stays open (the agent's), or one to its end. */
+/** Runs commands inside containers: one whose input stays open (the agent's, the tunnel's), or one to its end. */
 import { PassThrough } from 'node:stream'
 import { attempt, type Engine } from './engine.ts'
 
 export interface Channel {
-  write(text: string): void
+  write(data: Buffer | string): void
   close(): void
 }
 
 interface ChannelEvents {
-  onOutput(text: string): void
+  onOutput(bytes: Buffer): void
   onErrorOutput(text: string): void
   /** Once, when the command or the connection has ended for any reason. */
   onEnd(): void
@@ -24,7 +24,7 @@ export const openChannel = async (
   const { stream, output, errors } = await attempt(`run ${argv[0]} in ${container}`, () =>
     execute(engine, container, argv, true),
   )
-  output.setEncoding('utf8').on('data', events.onOutput)
+  output.on('data', events.onOutput)
   errors.setEncoding('utf8').on('data', events.onErrorOutput)
   let hasEnded = false
   const end = (): void => {
@@ -32,7 +32,7 @@ export const openChannel = async (
     hasEnded = true
   }
   stream.on('error', end).on('end', end).on('close', end)
-  return { write: (text) => void stream.write(text), close: () => void stream.destroy() }
+  return { write: (data) => void stream.write(data), close: () => void stream.destroy() }
 }
 
 interface CommandResult {

@@ -15,27 +15,22 @@ import { agentStorage, storageFor } from './disks/storage.ts'
 import { attempt, describeEngine, type Engine, type EngineInfo, openEngine } from './engine.ts'
 import { type Images, prepareImages } from './images.ts'
 import { labelOf, labelsOfRun } from './labels.ts'
-import { containerName } from './node.ts'
+import { containerName, type DockerNode } from './node.ts'
 import { startNodes } from './nodes.ts'
 import { subnetOf } from './planned-subnet.ts'
 import { clean, listKeptRuns, removeLabelled, removeOldImages, removeOnAllHosts } from './remove.ts'
 import { runningCluster } from './running-cluster.ts'
-import type { Subnet } from './subnet.ts'
-import { refuseRemote, support } from './support.ts'
-import {
-  copyImages,
-  GATEWAY,
-  type OtherEngine,
-  openOtherEngines,
-  requireSwarm,
-  startGateway,
-} from './swarm.ts'
+import type { Addresses, Subnet } from './subnet.ts'
+import { support } from './support.ts'
+import { copyImages, type OtherEngine, openOtherEngines, requireSwarm } from './swarm.ts'
+import { addressesIn } from './traffic/places.ts'
+import { isRoutable } from './tunnel/routable.ts'
+import { type OpenTunnel, RELAY, startTunnel } from './tunnel/tunnel.ts'
 
 export const dockerCluster: ClusterKind = {
   up: async (request) => {
     const engine = openEngine()
     const info = await describeEngine(engine)
-    refuseRemote(info)
     const others = openOtherEngines()
     if (others.length > 0) await requireSwarm(engine, others)
     await removeLeftovers(engine, request)
@@ -98,8 +93,10 @@ export const startContainers = async (
   const subnet = await subnetOf(engine, {
     // A Swarm allows 63 characters.
     name: `schism-${isOverlay ? runId.slice(-56).replaceAll('.', '-') : runId}`,
-    members: isOverlay ? [...members, { ...members[0]!, name: GATEWAY }] : members,
-    ...{ labels, request, isOverlay },
+    members,
+    labels,
+    request,
+    isOverlay,
   })
   signal.throwIfAborted()
   const versionOf = readVersions(request.system, members, request.version)
@@ -115,34 +112,59 @@ export const startContainers = async (
     const there = membersOf(request).filter(({ name }) => placeOf(name) === nth)
     return { engine: one, agent: startAbleAgent(one, images.agent.name, there, request) }
   })
-  const clients = isOverlay ? subnet.addresses(members.length) : subnet.host
-  const gateway = { name: containerName(runId, GATEWAY), image: images.agent.name, labels, subnet }
   const hostOf = (name: string) => starting[placeOf(name)]!
   const [hosts, all] = await settleAll([
     settleAll(starting.map(async (host) => ({ ...host, agent: await host.agent }))),
     settleAll(startNodes(request, { peers, subnet, images, labels, hostOf, storage })),
-    starting[0]!.agent.then(
-      async (agent) => isOverlay && startGateway(engine, agent, { ...gateway, addresses: clients }),
-    ),
   ] as const)
-  if (signal.aborted) for (const { agent } of hosts) agent.close()
-  signal.throwIfAborted()
+  const clients = await connectClients(hosts[0]!, all, subnet, request).catch((error: unknown) => {
+    for (const { agent } of hosts) agent.close()
+    throw error
+  })
   const count = all.length - helpers.length
   const hostNames = ['this machine', ...others.map(({ address }) => address)]
   const places = members.map(({ name }) => `${name} on ${hostNames[placeOf(name)]}`)
   return runningCluster({
-    ...{ hosts, images, request, host: clients },
+    hosts,
+    images,
+    request,
+    ...clients,
     nodes: all.slice(0, count),
     helpers: all.slice(count),
     peers: peers.slice(0, count).map(clusterNode),
     helperPeers: peers.slice(count).map(clusterNode),
     facts: {
       ...factsOf(info, [...new Set(members.map(images.of))], subnet),
+      ...(clients.tunnel && { clients: 'through a tunnel' }),
       ...(isOverlay && { hosts: places.join(', ') }),
     },
     remove: () => removeRun(engine, runId),
     markAsKept: () => markAsKept(engine, runId),
   })
+}
+
+/** Finds the way from clients to the nodes. @param first the host of the first node */
+const connectClients = async (
+  first: { readonly engine: Engine; readonly agent: Agent },
+  nodes: readonly DockerNode[],
+  subnet: Subnet,
+  { runId, signal }: ClusterRequest,
+): Promise<{ readonly host: Addresses; readonly tunnel?: OpenTunnel }> => {
+  signal.throwIfAborted()
+  const { networkPid: pid, addresses, helperImage: image, labels } = nodes[0]!
+  if (await isRoutable(first.agent, { pid, addresses }, subnet.host.ipv4))
+    return { host: subnet.host }
+  const all = nodes.flatMap((node) => addressesIn(node.addresses))
+  const started = await startTunnel(first.engine, {
+    name: containerName(runId, RELAY),
+    image,
+    labels,
+    network: subnet.name,
+    listAddresses: () => all,
+  })
+  if (started.addresses !== undefined) return { host: started.addresses, tunnel: started.tunnel }
+  started.tunnel.close()
+  throw new EnvironmentError(`the engine gave the tunnel's relay no address in ${subnet.ipv4}`)
 }
 
 const markAsKept = (engine: Engine, runId: string) =>

@@ -36,10 +36,6 @@ export const openEngine = (address?: Docker.DockerOptions): Engine => {
 
 export const engineAddress = (): string => process.env.DOCKER_HOST ?? 'unix:///var/run/docker.sock'
 
-/** Whether the engine runs on this machine: else containers' addresses cannot be reached. */
-export const isLocal = (): boolean =>
-  engineAddress().startsWith('unix://') || engineAddress().startsWith('/')
-
 /** @throws EnvironmentError that says how to get an engine, if none answers */
 export const describeEngine = async (engine: Engine): Promise<EngineInfo> => {
   const [version, info] = await attempt('ask the Docker engine for its version', () =>

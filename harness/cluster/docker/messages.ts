@@ -7,11 +7,9 @@ import { connect, type Socket } from 'node:net'
 import { DefiniteError } from '../../errors.ts'
 import { encode, PORT, readMessages } from '../../node/wire.ts'
 import type { Messages } from '../../plugin/capabilities/messages.ts'
-import type { ClusterNode } from '../../plugin/members.ts'
+import type { ClusterNode, Endpoint } from '../../plugin/members.ts'
 import type { Body, Message } from '../../plugin/program.ts'
 import { findNode } from '../cluster.ts'
-
-type Endpoint = ReturnType<ClusterNode['endpoint']>
 
 export const nodeMessages = (
   nodes: readonly Pick<ClusterNode, 'name' | 'endpoint'>[],

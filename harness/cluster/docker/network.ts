@@ -91,7 +91,8 @@ const addressesByName = (members: readonly NetworkMember[]): Readonly<Record<str
 type CountsByNode = ReadonlyMap<string, readonly ProbeCounts[]>
 
 /** Sends probes over every link until each has arrived, or for the last time. */
-const exchange = async (agentOf: AgentOf, { members, host }: Ends): Promise<CountsByNode> => {
+const exchange = async (agentOf: AgentOf, ends: Ends): Promise<CountsByNode> => {
+  const { members, host } = ends
   let counts: CountsByNode = new Map()
   for (const waitMs of probeWaitsMs) {
     await Promise.all([
@@ -99,7 +100,7 @@ const exchange = async (agentOf: AgentOf, { members, host }: Ends): Promise<Coun
         const peers = members.filter((peer) => peer !== member)
         return send(agentOf, member, [...peers.map(({ addresses }) => addresses), host])
       }),
-      sendAsClient(members),
+      sendAsClient(ends),
     ])
     // A packet takes microseconds; the first one also waits for a neighbour look-up.
     await sleep(realClock(), milliseconds(waitMs))
@@ -124,9 +125,10 @@ const send = (agentOf: AgentOf, from: NetworkMember, ends: readonly Addresses[])
     programCommand('traffic/send-probes.pl', [probePort, ...ends.flatMap(addressesIn)]),
   )
 
-/** Sends probes from this process, where clients run. */
-const sendAsClient = async (members: readonly NetworkMember[]): Promise<void> => {
+/** Sends probes on the way that clients take. */
+const sendAsClient = async ({ members, tunnel }: Ends): Promise<void> => {
   const addresses = members.flatMap((member) => addressesIn(member.addresses))
+  if (tunnel) return tunnel.sendDatagrams(addresses.map((host) => ({ host, port: probePort })))
   await Promise.all(
     addresses.map(
       (address) =>

@@ -2,7 +2,6 @@
 import { EnvironmentError } from '../../errors.ts'
 import { dockerCluster } from './docker.ts'
 import { describeEngine, openEngine } from './engine.ts'
-import { refuseRemote } from './support.ts'
 
 /** The reason why no cluster can run here; undefined if one can. */
 export const missing = async (): Promise<string | undefined> =>
@@ -15,5 +14,6 @@ export const requireEngine = async (): Promise<void> => {
 }
 
 /** For work that injects no faults here, such as making images. Starts no container. @throws EnvironmentError with the fix */
-export const requireLocalEngine = async (): Promise<void> =>
-  refuseRemote(await describeEngine(openEngine()))
+export const requireAnsweringEngine = async (): Promise<void> => {
+  await describeEngine(openEngine())
+}

@@ -1,4 +1,5 @@
 /** What a run can do with its containers once they have started. */
+
 import { milliseconds, monotonicMs, realClock, sleep, wallTime } from '../../clock.ts'
 import { EnvironmentError } from '../../errors.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
@@ -9,6 +10,7 @@ import { clusterMembership, insideOnly } from '../membership.ts'
 import { containerAccess, execute } from './access.ts'
 import type { Agent } from './agent.ts'
 import { nodeClocks } from './clocks/clocks.ts'
+import { EngineContact } from './contact.ts'
 import { inspectNode } from './containers.ts'
 import { nodeDisks } from './disks/disks.ts'
 import { syncVolumes } from './disks/storage.ts'
@@ -26,6 +28,8 @@ import { AskedNodes, awaitReady } from './ready.ts'
 import { nodeResources } from './resources.ts'
 import type { Addresses } from './subnet.ts'
 import { nodeTraffic } from './traffic/traffic.ts'
+import { closingForwards } from './tunnel/processes.ts'
+import type { OpenTunnel } from './tunnel/tunnel.ts'
 import { nodeVersions } from './versions.ts'
 
 /** How long the system may take to name its leaders. */
@@ -48,6 +52,8 @@ interface Parts {
   readonly request: ClusterRequest
   /** The addresses that clients come from. */
   readonly host: Addresses
+  /** Absent if clients connect directly. */
+  readonly tunnel?: OpenTunnel
 }
 
 /** Makes a capability for each host, over those of the nodes that are there. */
@@ -62,7 +68,7 @@ const onHosts = <T>(
   })
 
 export const runningCluster = (parts: Parts): RunningCluster => {
-  const { hosts, peers, helpers, facts, request, host } = parts
+  const { hosts, peers, helpers, facts, request, host, tunnel } = parts
   const { system, systemName } = request
   const own = system.members(request.nodes).length
   const nodes = parts.nodes.slice(0, own)
@@ -82,15 +88,18 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   )
   let synced: Promise<unknown> | undefined
   let begun: Date | undefined
+  const contact = new EngineContact(hosts, tunnel)
   const askedNodes = new AskedNodes()
   const running: RunningCluster = {
     nodes: peers.slice(0, own).map((peer) => askedNodes.watch(peer)),
     helpers: parts.helperPeers.map((peer) => askedNodes.watch(peer)),
     ...(system.spareDisks === undefined ? {} : { spareDisks: system.spareDisks }),
     facts,
+    contact,
+    ...(tunnel && { tunnel }),
     access: accessOf(parts, nodes),
-    network: nodeNetwork(agentOf, { members, host }),
-    traffic: nodeTraffic(agentOf, { members, host }),
+    network: nodeNetwork(agentOf, { members, host, tunnel }),
+    traffic: nodeTraffic(agentOf, { members, host, tunnel }),
     processes,
     clocks: joinClocks(clocks),
     disks: joinDisks(onHosts(hosts, nodes, (_, agent, there) => nodeDisks(agent, there))),
@@ -115,7 +124,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
       await synced
     },
     ...outputOf(nodes, exits),
-    saveLogs: (folder) => saveLogs(containers, folder, begun),
+    saveLogs: (folder) => contact.unlessEngineIsGone(() => saveLogs(containers, folder, begun)),
     ...(canReset(request)
       ? {
           reset: async () => {
@@ -130,7 +139,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
           },
         }
       : {}),
-    ...endingsOf(parts, nodes, clocks),
+    ...endingsOf(parts, nodes, clocks, contact),
   }
   return running
 }
@@ -141,21 +150,28 @@ const canReset = ({ system, needs = {} }: ClusterRequest): boolean =>
     .flat()
     .some((need) => need === 'membership' || need === 'versions')
 
-const accessOf = ({ hosts, helpers, peers, request }: Parts, nodes: readonly DockerNode[]) =>
+const accessOf = (
+  { hosts, helpers, peers, request, tunnel }: Parts,
+  nodes: readonly DockerNode[],
+) =>
   containerAccess({
     hosts,
     nodes: [...nodes, ...helpers],
     members: peers.filter(({ name }) => nodes.some((node) => node.name === name)),
     request,
+    tunnel,
   })
 
 /** The two ways in which a run leaves its cluster. */
 const endingsOf = (
-  { hosts, peers, request, markAsKept, remove }: Parts,
+  { hosts, peers, request, markAsKept, remove, tunnel }: Parts,
   nodes: readonly DockerNode[],
   clocks: readonly { readonly capability: { close(): void } }[],
+  contact: EngineContact,
 ): Pick<RunningCluster, 'keep' | 'down'> => {
   const disconnect = (): void => {
+    contact.close()
+    tunnel?.close()
     for (const { capability } of clocks) capability.close()
     for (const { agent } of hosts) agent.close()
   }
@@ -171,14 +187,18 @@ const endingsOf = (
     },
     down: async () => {
       disconnect()
-      await remove()
+      await contact.unlessEngineIsGone(remove)
     },
   }
 }
 
-const processesOf = ({ hosts, nodes }: Parts, exits: ExitWatcher): Processes =>
-  joinProcesses(
-    onHosts(hosts, nodes, (engine, agent, there) => nodeProcesses(engine, agent, there, exits)),
+const processesOf = ({ hosts, nodes, tunnel }: Parts, exits: ExitWatcher): Processes =>
+  closingForwards(
+    joinProcesses(
+      onHosts(hosts, nodes, (engine, agent, there) => nodeProcesses(engine, agent, there, exits)),
+    ),
+    nodes,
+    tunnel,
   )
 
 const outputOf = (

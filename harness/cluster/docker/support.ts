@@ -12,31 +12,14 @@ import { type Agent, startAgent } from './agent.ts'
 import { imageId } from './base-image.ts'
 import { agentStorage, type Storage } from './disks/storage.ts'
 import { baseImage } from './dockerfile.ts'
-import {
-  attempt,
-  describeEngine,
-  type Engine,
-  type EngineInfo,
-  engineAddress,
-  isLocal,
-} from './engine.ts'
+import { attempt, describeEngine, type Engine, type EngineInfo, engineAddress } from './engine.ts'
 import { findAgentImage } from './images.ts'
 import { labelsOfRun } from './labels.ts'
-
-/** @throws EnvironmentError when containers' addresses cannot be reached from here: clients and probes use them */
-export const refuseRemote = (info: EngineInfo): void => {
-  if (isLocal() && !info.system.includes('Docker Desktop')) return
-  throw new EnvironmentError(
-    `the engine at ${engineAddress()} (${info.system}) runs on another machine or in a virtual ` +
-      "one, where containers' addresses cannot be reached: use an engine on this machine's own Linux",
-  )
-}
 
 export const support = async (engine: Engine): Promise<readonly Support[]> => {
   let info: EngineInfo
   try {
     info = await describeEngine(engine)
-    refuseRemote(info)
   } catch (error) {
     if (!(error instanceof EnvironmentError)) throw error
     return [{ name: 'engine', state: 'missing', says: error.message }]

@@ -1,5 +1,4 @@
 /** One cluster on two engines, each in a network namespace of its own (`scripts/two-hosts.sh`). */
-import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
@@ -70,13 +69,5 @@ describe.skipIf(process.getuid?.() !== 0)('a cluster on two hosts', () => {
   test('leaves nothing on either', async () => {
     await cluster.down()
     expect([await listOther(), await leftOf(request.runId)]).toEqual([[], []])
-    const cable = cluster.facts.subnet!.replace('0/24', '1/32')
-    await expect
-      .poll(() =>
-        Object.values(networkInterfaces())
-          .flat()
-          .map((one) => one!.cidr),
-      )
-      .not.toContain(cable)
   })
 })

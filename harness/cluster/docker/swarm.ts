@@ -1,17 +1,12 @@
 /**
  * One cluster across several hosts. `SCHISM_ENGINES` names the Docker engines of the other hosts, which must be in a Swarm that
  * this machine's engine manages. The nodes are spread over all engines and joined by an overlay network. Each host has its own
- * agent, which applies the faults of its nodes.
+ * agent, which applies the faults of its nodes. No host has an address in that network, so clients use the tunnel.
  */
-import { randomBytes } from 'node:crypto'
 import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
-import type { Agent } from './agent.ts'
 import { imageId } from './base-image.ts'
 import type { PreparedImage } from './build.ts'
-import { ownController } from './controller.ts'
 import { attempt, type Engine, openEngine } from './engine.ts'
-import type { Labels } from './labels.ts'
-import type { Addresses, Subnet } from './subnet.ts'
 
 export interface OtherEngine {
   readonly address: string
@@ -83,68 +78,4 @@ export const copyImages = async (
       )
     })
   }
-}
-
-/** The member of the overlay network through which clients reach the nodes. */
-export const GATEWAY = 'schism-gateway'
-
-export interface GatewayRequest {
-  readonly name: string
-  readonly image: string
-  readonly labels: Labels
-  readonly subnet: Subnet
-  readonly addresses: Addresses
-}
-
-/** An overlay network has 50 bytes less than Ethernet, for the headers of VXLAN. */
-const MTU = 1450
-
-/**
- * Lets this machine reach an overlay network, in which no host has an address. A container in the network forwards the packets of
- * a virtual cable to this machine. The cable and its route disappear with the container.
- */
-export const startGateway = async (
-  engine: Engine,
-  agent: Agent,
-  { name, image, labels, subnet, addresses: { ipv4 } }: GatewayRequest,
-): Promise<void> => {
-  // In a container, this process' id would name another process of the host.
-  if (
-    !ownController().startsWith(`${process.pid}:${(await agent.observe(process.pid))?.startTime}:`)
-  )
-    throw new EnvironmentError(
-      'SCHISM_ENGINES: schism must run on the host of its engine, and not in a container',
-    )
-  const pid = await attempt('start the gateway to the overlay network', async () => {
-    const container = await engine.createContainer({
-      ...{ name, Image: image, Cmd: ['sleep', 'infinity'], Labels: { ...labels } },
-      HostConfig: {
-        ...{ Init: true, CapDrop: ['ALL'], NetworkMode: subnet.name },
-        Sysctls: { 'net.ipv4.ip_forward': '1' },
-      },
-      NetworkingConfig: {
-        EndpointsConfig: { [subnet.name]: { IPAMConfig: { IPv4Address: ipv4 } } },
-      },
-    })
-    await container.start()
-    return (await container.inspect()).State.Pid
-  })
-  const cable = `schism${randomBytes(4).toString('hex')}`
-  const own = `${subnet.host.ipv4}/32`
-  const batch = (at: number, ...lines: readonly string[]) =>
-    agent.runIn(at, ['ip', '-batch', '-'], lines.join('\n'))
-  await batch(
-    pid,
-    `link add clients mtu ${MTU} type veth peer name ${cable} mtu ${MTU} netns ${process.pid}`,
-    'link set clients up',
-    `route add ${own} dev clients`,
-  )
-  const rule = 'chain out { type nat hook postrouting priority 100; iifname clients masquerade; }'
-  await agent.runIn(pid, ['nft', '-f', '-'], `table ip schism {\n${rule}\n}\n`)
-  await batch(
-    process.pid,
-    `address add ${own} dev ${cable}`,
-    `link set ${cable} up`,
-    `route add ${subnet.ipv4} via ${ipv4} dev ${cable} onlink`,
-  )
 }

@@ -1,9 +1,10 @@
 /** The cluster as a user's test holds it. */
 import type { Exit, Json } from '../../../checkers/shared/fault-events.ts'
-import type { ContainerAddress } from '../../cluster/cluster.ts'
+import { redirectSockets } from '../../cluster/docker/tunnel/redirect.ts'
 import { UsageError } from '../../errors.ts'
 import { settleAll } from '../../promises.ts'
 import type { Connection } from './connection.ts'
+import type { Layout } from './messages.ts'
 import type { ActiveFault, Endpoint, HealEvidence, NodeInfo, TestCluster } from './types.ts'
 
 /** On Node 20, Jest's sandbox lacks the symbol. Compilers of `await using` then look for this one. */
@@ -15,13 +16,15 @@ const LOG_LINES = 10_000
 export class ClusterHandle implements TestCluster {
   nodes: readonly NodeInfo[] = []
   helpers: readonly NodeInfo[] = []
+  proxy: string | undefined
   // A private field of TypeScript would be printed with every failed assertion on this object.
   readonly #connection: Connection
   readonly #active = new Set<ActiveFault>()
+  #endRedirection: (() => void) | undefined
 
-  constructor(connection: Connection, containers: readonly ContainerAddress[]) {
+  constructor(connection: Connection, layout: Layout) {
     this.#connection = connection
-    this.#update(containers)
+    this.#update(layout)
   }
 
   endpoint(node: string, port?: number): Endpoint {
@@ -34,6 +37,10 @@ export class ClusterHandle implements TestCluster {
     if (found.length > 0) return found.map((node) => toEndpoint(node, port))
     const roles = [...new Set(all.map((node) => node.role))].join(', ')
     throw new UsageError(`unknown role ${JSON.stringify(role)}; roles: ${roles}`)
+  }
+
+  async forward(node: string, port?: number): Promise<Endpoint> {
+    return this.#connection.call('forward', this.endpoint(node, port))
   }
 
   async primaries(): Promise<string[]> {
@@ -83,14 +90,17 @@ export class ClusterHandle implements TestCluster {
   }
 
   stop(): Promise<void> {
-    return this.#connection.stop()
+    return this.#connection.stop().finally(this.#endRedirection)
   }
 
   [asyncDispose](): Promise<void> {
     return this.stop()
   }
 
-  #update(containers: readonly ContainerAddress[]): void {
+  #update({ containers, route, proxy }: Layout): void {
+    this.#endRedirection?.()
+    this.#endRedirection = route && redirectSockets(route)
+    this.proxy = proxy
     const select = (wanted: boolean) =>
       containers.flatMap(({ isHelper, ...node }) => (isHelper === wanted ? [node] : []))
     this.nodes = select(false)

@@ -1,8 +1,8 @@
 /** The messages between a user's process and the process that owns its cluster (`owner-main.ts`). */
 import type { Evidence, Exit, Json } from '../../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../../results/outcome.ts'
-import type { ContainerAddress } from '../../cluster/cluster.ts'
-import type { HealEvidence } from './types.ts'
+import type { ContainerAddress, Route } from '../../cluster/cluster.ts'
+import type { Endpoint, HealEvidence } from './types.ts'
 
 export interface Injected {
   /** Names this injection in a later `heal`. */
@@ -11,11 +11,19 @@ export interface Injected {
   readonly evidence: Evidence
 }
 
+export interface Layout {
+  readonly containers: readonly ContainerAddress[]
+  /** Both are absent if the containers are reached directly. */
+  readonly route: Route | undefined
+  readonly proxy: string | undefined
+}
+
 export interface Operations {
   /** `source` and `options` are as the user gave them, and not yet checked. */
   start(source: unknown, options: unknown): Promise<void>
   attach(containers: unknown, options: unknown): Promise<void>
-  list(): Promise<readonly ContainerAddress[]>
+  list(): Promise<Layout>
+  forward(endpoint: Endpoint): Promise<Endpoint>
   primaries(): Promise<readonly string[]>
   inject(fault: string, plan: Json): Promise<Injected>
   heal(episode: number): Promise<HealEvidence>

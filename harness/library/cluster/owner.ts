@@ -4,6 +4,7 @@ import type { Exit, Json } from '../../../checkers/shared/fault-events.ts'
 import { realClock, withDeadline } from '../../clock.ts'
 import type { NodeWatch } from '../../cluster/cluster.ts'
 import { Interrupted, UsageError } from '../../errors.ts'
+import type { Endpoint } from '../../plugin/members.ts'
 import { succeeds } from '../../promises.ts'
 import { ManualFaults } from './faults.ts'
 import type { Operations } from './messages.ts'
@@ -32,8 +33,13 @@ export class Owner implements Operations {
     return this.open((context) => attachOthers(containers, options, context))
   }
 
-  list() {
-    return this.running.access!.list()
+  async list() {
+    const { access, tunnel } = this.running
+    return { containers: await access!.list(), route: access!.findRoute(), proxy: tunnel?.proxy }
+  }
+
+  async forward(endpoint: Endpoint): Promise<Endpoint> {
+    return this.running.tunnel?.forward(endpoint) ?? endpoint
   }
 
   primaries() {

@@ -18,7 +18,7 @@ import type {
  * @param source a name from `schism list`, the path or URL of a system file, or `{ compose: FILE }`. Relative paths
  * begin in the working directory
  * @throws UsageError for an unknown system or option, before anything starts
- * @throws EnvironmentError without a local Docker engine, and its subclass NotReady if the system does not serve in time
+ * @throws EnvironmentError without a container engine, and its subclass NotReady if the system does not serve in time
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -48,7 +48,7 @@ export const startCluster = (
  *
  * @param containers by the names that plans use for them: `{ redis: startedContainer, app: 'my-container' }`
  * @throws UsageError if a container does not exist or does not run
- * @throws EnvironmentError without a local Docker engine
+ * @throws EnvironmentError without a container engine
  * @example
  * ```ts
  * import assert from 'node:assert/strict'

@@ -52,7 +52,7 @@ export interface NodeInfo {
   readonly role: string
   /** Its service in a compose file. */
   readonly service?: string
-  /** Its IPv4 address, which this machine and all nodes can reach. */
+  /** Its IPv4 address, which all nodes can reach, and this process' drivers too: see `TestCluster.endpoint`. */
   readonly host: string
   /** The TCP ports on which it listened when it was last ready. */
   readonly ports: readonly number[]
@@ -85,11 +85,19 @@ export interface TestCluster extends AsyncDisposable {
   /** Containers that the nodes depend on, and of which faults reach only the links. */
   readonly helpers: readonly NodeInfo[]
   /**
-   * The address of one node or helper.
+   * The address of one node or helper. If this machine cannot route to it, as with Docker Desktop, schism sends this
+   * thread's TCP connections there through a tunnel. Drivers that are not written in JavaScript need `forward` or `proxy`.
    * @param port may be left out if the node listens on only one
    * @throws UsageError for an unknown name, or if the port is ambiguous
    */
   endpoint(node: string, port?: number): Endpoint
+  /**
+   * An address of a node that also works for other programs, worker threads and native drivers: that of `endpoint`, or a
+   * local port that leads there through the tunnel. Parameters and errors are those of `endpoint`.
+   */
+  forward(node: string, port?: number): Promise<Endpoint>
+  /** The URL of a SOCKS5 proxy to the nodes' own addresses; undefined if every program reaches them directly. */
+  readonly proxy: string | undefined
   /** The addresses of all nodes with a role or of a service; otherwise as `endpoint`. */
   endpoints(role: string, port?: number): Endpoint[]
   /**

@@ -6,6 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import {
   type Call,
   type Client,
+  type ClusterNode,
   DefiniteError,
   type ListAppendCall,
   type LockCall,
@@ -34,16 +35,22 @@ const ASK_MS = 1000
 
 const start = async (target: Target, dataType: string): Promise<Program> => {
   const { argument, node, cluster, timeoutMs = USUAL_MS } = target
+  const { tunnel } = cluster
+  const describe = async ({ name, endpoint }: ClusterNode) => {
+    const own = endpoint(0)
+    return { name, ...(tunnel ? { ...(await tunnel.forward(own)), address: own.host } : own) }
+  }
+  const [first, ...nodes] = await Promise.all([node, ...cluster.nodes].map(describe))
   const program = new Program(argument, node.name)
-  const nodes = cluster.nodes.map(({ name, endpoint }) => ({ name, ...endpoint(0) }))
   try {
     await program.init({
       type: 'init',
       version: VERSION,
       data_type: dataType,
-      node: { name: node.name, ...node.endpoint(0) },
+      node: first!,
       nodes,
       timeout_ms: timeoutMs,
+      ...(tunnel && { proxy: tunnel.proxy }),
       ...(target.namespace === undefined ? {} : { namespace: target.namespace }),
     })
     return program

@@ -1,12 +1,13 @@
 /**
  * Finds the node at which a link is shaped, as only nodes have rules of ours. A link to a node is shaped on arrival, so
- * the sender's kernel notices nothing; a link to the clients, which are on the host, on departure.
+ * the sender's kernel notices nothing; a link to the clients, which are on the host or in the tunnel's relay, on departure.
  */
 
 import { EnvironmentError } from '../../../errors.ts'
 import { CLIENTS, type Link } from '../../../plugin/capabilities/traffic.ts'
 import type { Agent } from '../agent.ts'
 import type { Addresses } from '../subnet.ts'
+import type { OpenTunnel } from '../tunnel/tunnel.ts'
 
 /** A node as its network sees it. */
 export interface NetworkMember {
@@ -33,6 +34,8 @@ export interface Ends {
   readonly members: readonly NetworkMember[]
   /** The addresses that clients come from. */
   readonly host: Addresses
+  /** Absent if clients connect directly. */
+  readonly tunnel?: Pick<OpenTunnel, 'sendDatagrams'> | undefined
 }
 
 /** @throws EnvironmentError for a link without a node, to itself, or of a node that is not there */

@@ -1,0 +1,47 @@
+/**
+ * While the controller has no contact with its containers, a correct system looks dead. So anomalies that rest on the
+ * absence of answers, or on a deadline, prove nothing in a run with an outage. Wrong answers remain wrong.
+ */
+import type { Anomaly, Checker } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
+import { findObservations, type ObservationOf } from '../shared/fault-events.ts'
+import { formatTime } from '../shared/format.ts'
+import { findPhase } from './phases.ts'
+import { precedes } from './tolerance.ts'
+
+type Outage = ObservationOf<'outage'>
+
+/** Whether an outage may have caused an anomaly. */
+type MayCause = (outage: Outage, anomaly: Anomaly, history: History) => boolean
+
+/** An engine that shuts down stops its containers, and may report their exits this long before contact is lost; ns. */
+const SHUTDOWN_NS = 2e9
+
+const beginOf = ({ time, forMs }: Outage): number => time - forMs * 1e6
+
+const rules = {
+  /** For progress, recovery and latency. */
+  liveness: () => true,
+  exits: (outage, { time = 0 }) => outage.isFinal === true && time >= beginOf(outage) - SHUTDOWN_NS,
+  /** Final reads wait a limited time for replicas to converge, and an outage takes from that time. */
+  'final reads': (outage, anomaly, history) => {
+    const finalAt = findPhase(history, 'final')
+    return finalAt !== undefined && outage.time > finalAt && !precedes(anomaly, finalAt, history)
+  },
+} satisfies Record<string, MayCause>
+
+/** Makes a checker answer unknown if outages may have caused all its anomalies. */
+export const exceptOutages = (evidence: keyof typeof rules, check: Checker): Checker =>
+  Object.assign<Checker, Checker>((history, limits) => {
+    const verdict = check(history, limits)
+    if (verdict.valid !== false) return verdict
+    const outages = findObservations(history, 'outage')
+    const findCause = (anomaly: Anomaly) =>
+      outages.find((outage) => rules[evidence](outage, anomaly, history))
+    const [first, ...rest] = verdict.anomalies.filter((one) => findCause(one) === undefined)
+    if (first !== undefined) return { ...verdict, anomalies: [first, ...rest] }
+    const [anomaly] = verdict.anomalies
+    const when = formatTime(Math.max(0, beginOf(findCause(anomaly)!)))
+    const reason = `schism lost contact with the containers at ${when}, which may explain this: ${anomaly.summary}`
+    return { valid: 'unknown', code: 'lost-contact', reason }
+  }, check)

@@ -1,0 +1,112 @@
+/**
+ * Notices when the controller loses its containers: the engine stops, a laptop sleeps, or the tunnel breaks. To clients that
+ * looks like a dead system, so the run must know the difference.
+ */
+import { setTimeout as wait } from 'node:timers/promises'
+import { monotonicMs, realClock, withDeadline } from '../../clock.ts'
+import { EnvironmentError, messageOf } from '../../errors.ts'
+import { succeeds } from '../../promises.ts'
+import type { Contact, Outage } from '../cluster.ts'
+import type { Agent } from './agent.ts'
+import { type Engine, engineAddress } from './engine.ts'
+import type { OpenTunnel } from './tunnel/tunnel.ts'
+
+const HEARTBEAT_MS = 250
+/** So many heartbeats without an answer are an outage. They are counted and not timed, because this process may be the slow one. */
+const OUTAGE_MISSED = 8
+/** After so many, contact is lost. */
+const MOST_MISSED = 60
+/** How long the engine may take to show that it is still there, after contact was lost; ms. */
+const ENGINE_MS = 3000
+
+interface Host {
+  readonly engine: Engine
+  readonly agent: Agent
+}
+
+export class EngineContact implements Contact {
+  private readonly loss = new AbortController()
+  private readonly listeners = new Set<(outage: Outage) => void>()
+  private readonly heartbeat: NodeJS.Timeout | undefined
+  private lastAnswerMs = monotonicMs()
+  private missed = 0
+  private engineAnswers: Promise<boolean> | undefined
+
+  constructor(
+    private readonly hosts: readonly Host[],
+    private readonly tunnel: OpenTunnel | undefined,
+  ) {
+    for (const { gone } of [...hosts.map(({ agent }) => agent), ...(tunnel ? [tunnel] : [])])
+      gone.addEventListener('abort', () => this.lose(messageOf(gone.reason)))
+    this.heartbeat = tunnel && setInterval(() => void this.beat(), HEARTBEAT_MS).unref()
+  }
+
+  get lost(): AbortSignal {
+    return this.loss.signal
+  }
+
+  watch(onOutage: (outage: Outage) => void): () => void {
+    this.listeners.add(onOutage)
+    return () => this.listeners.delete(onOutage)
+  }
+
+  async confirm(): Promise<void> {
+    if (this.lost.aborted) return
+    const answered = new AbortController()
+    const signal = AbortSignal.any([this.lost, answered.signal])
+    await Promise.race([this.ask(), succeeds(wait(2 * MOST_MISSED * HEARTBEAT_MS, 0, { signal }))])
+    answered.abort()
+  }
+
+  /** Skips work for an engine that is gone. It would fail or hang, and the loss is already reported. */
+  async unlessEngineIsGone(work: () => Promise<unknown>): Promise<void> {
+    if (this.lost.aborted) this.engineAnswers ??= this.pingEngines()
+    if ((await this.engineAnswers) !== false) await work()
+  }
+
+  close(): void {
+    clearInterval(this.heartbeat)
+  }
+
+  private async ask(): Promise<void> {
+    if (this.tunnel !== undefined) return this.pingTunnel()
+    // An agent that fails for good reports it by `gone`.
+    await Promise.all(this.hosts.map(({ agent }) => succeeds(agent.observe(1))))
+  }
+
+  private async beat(): Promise<void> {
+    if (++this.missed <= MOST_MISSED) return this.pingTunnel()
+    this.lose(`nothing came through the tunnel for ${(MOST_MISSED * HEARTBEAT_MS) / 1000} s`)
+  }
+
+  private async pingTunnel(): Promise<void> {
+    if (!(await succeeds(this.tunnel!.ping())) || this.lost.aborted) return
+    const forMs = Math.round(monotonicMs() - this.lastAnswerMs)
+    this.lastAnswerMs = monotonicMs()
+    if (this.missed >= OUTAGE_MISSED) this.report({ kind: 'outage', forMs })
+    this.missed = 0
+  }
+
+  private lose(why: string): void {
+    if (this.lost.aborted) return
+    this.close()
+    const forMs = this.tunnel ? Math.round(monotonicMs() - this.lastAnswerMs) : 0
+    this.report({ kind: 'outage', forMs, isFinal: true })
+    this.loss.abort(
+      new EnvironmentError(
+        `lost contact with the containers at ${engineAddress()}: ${why}; "schism clean" removes any that are left`,
+      ),
+    )
+    // Ends the operations that wait for it.
+    this.tunnel?.close()
+  }
+
+  private report(outage: Outage): void {
+    for (const listener of this.listeners) listener(outage)
+  }
+
+  private pingEngines(): Promise<boolean> {
+    const ping = () => Promise.all(this.hosts.map(({ engine }) => engine.ping()))
+    return succeeds(withDeadline(realClock(), ENGINE_MS, ping, () => new Error('no answer')))
+  }
+}

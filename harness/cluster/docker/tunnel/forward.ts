@@ -1,0 +1,131 @@
+/**
+ * A local port that leads to one port of a node, for programs that cannot use the proxy.
+ *
+ * The kernel accepts a connection to a local port before the node is asked. To keep refusals definite, the local port is
+ * therefore closed while the node refuses: from before schism kills the node, or else from the first refusal. That first
+ * client sees a reset, and so an unknown outcome. A client may know less than it would without the tunnel, but nothing wrong.
+ */
+import { randomInt } from 'node:crypto'
+import { createSocket, type Socket as UdpSocket } from 'node:dgram'
+import { once } from 'node:events'
+import type { Server, Socket } from 'node:net'
+import { setTimeout as wait } from 'node:timers/promises'
+import { EnvironmentError } from '../../../errors.ts'
+import type { Endpoint } from '../../../plugin/members.ts'
+import { succeeds } from '../../../promises.ts'
+import { LOOPBACK, listen } from './loopback.ts'
+import { type Multiplexer, resetSocket } from './multiplexer.ts'
+
+/** How often a node that refuses is asked again, ms. */
+const POLL_MS = 25
+/** After this time without an answer the link counts as cut, and clients get silence instead of a refusal; ms. */
+const SILENCE_MS = 1000
+
+/** Below the ports that Linux, macOS and Windows give to outgoing connections: they could take ours while it is closed. */
+const PORTS = { first: 20_000, end: 32_000 }
+
+export class Forward {
+  private server: Server | undefined
+  private polling: Promise<void> | undefined
+  /** The number of callers that keep the port closed. */
+  private holds = 0
+  private isClosed = false
+
+  private constructor(
+    private readonly multiplexer: Multiplexer,
+    readonly target: Endpoint,
+    private readonly lock: UdpSocket,
+    readonly local: Endpoint,
+  ) {}
+
+  /** Returns when the local port accepts or refuses as the node does. */
+  static async start(multiplexer: Multiplexer, target: Endpoint): Promise<Forward> {
+    const lock = await reservePort()
+    const local = { host: LOOPBACK, port: lock.address().port }
+    const forward = new Forward(multiplexer, target, lock, local)
+    await forward.openUnlessRefused()
+    forward.poll()
+    return forward
+  }
+
+  /** Refuses new connections until the returned function is called, and after that for as long as the node does. */
+  hold(): () => void {
+    this.holds++
+    this.refuse()
+    return () => {
+      this.holds--
+    }
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.server?.close()
+    this.lock.close()
+  }
+
+  private refuse(): void {
+    this.server?.close()
+    this.server = undefined
+    this.poll()
+  }
+
+  private poll(): void {
+    const untilOpen = async (): Promise<void> => {
+      do {
+        await wait(POLL_MS, undefined, { ref: false })
+        if (this.mayOpen) await this.openUnlessRefused()
+      } while (this.server === undefined && !this.isClosed)
+      this.polling = undefined
+    }
+    this.polling ??= untilOpen()
+  }
+
+  private get mayOpen(): boolean {
+    return this.server === undefined && this.holds === 0 && !this.isClosed
+  }
+
+  private async openUnlessRefused(): Promise<void> {
+    if ((await this.isRefused()) || !this.mayOpen) return
+    const server = await listen(this.local.port, (socket) => this.accept(socket)).catch(() => {})
+    if (this.mayOpen) this.server = server ?? undefined
+    else server?.close()
+  }
+
+  private async isRefused(): Promise<boolean> {
+    const stream = this.multiplexer.open(this.target)
+    // The ping tells a silent node from a slow tunnel.
+    const timer = setTimeout(() => this.multiplexer.ping().then(giveUp), SILENCE_MS)
+    let isAnswered = false
+    const giveUp = () => isAnswered || stream.reset()
+    const failure = await stream.opened
+    isAnswered = true
+    clearTimeout(timer)
+    if (failure === undefined) stream.end()
+    return failure !== undefined && failure !== 'ECONNABORTED'
+  }
+
+  private accept(socket: Socket): void {
+    const stream = this.multiplexer.open(this.target)
+    void stream.opened.then((failure) => {
+      if (failure === undefined) return stream.attach(socket)
+      // First, because the client may try again at once.
+      this.refuse()
+      resetSocket(socket)
+    })
+  }
+}
+
+/**
+ * Finds a free TCP port, and takes the UDP port of the same number as a lock. Without it, another schism could take the
+ * TCP port while it is closed, and our clients would talk to that one's nodes.
+ */
+const reservePort = async (): Promise<UdpSocket> => {
+  for (let tries = 0; tries < 100; tries++) {
+    const port = randomInt(PORTS.first, PORTS.end)
+    const lock = createSocket('udp4').bind(port, LOOPBACK).unref()
+    const trial = once(lock, 'listening').then(async () => (await listen(port, () => {})).close())
+    if (await succeeds(trial)) return lock
+    lock.close()
+  }
+  throw new EnvironmentError(`found no free local port from ${PORTS.first} to ${PORTS.end}`)
+}

@@ -1,0 +1,18 @@
+/** Servers on the loopback interface whose connections go into the tunnel. */
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+
+export const LOOPBACK = '127.0.0.1'
+
+/** @param port 0 for any. @throws if it is taken */
+export const listen = async (port: number, accept: (socket: Socket) => void): Promise<Server> => {
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    // A client may reset its connection at any time.
+    socket.on('error', () => {})
+    accept(socket)
+  })
+  await once(server.listen(port, LOOPBACK), 'listening')
+  return server.unref()
+}
+
+export const portOf = (server: Server): number => (server.address() as AddressInfo).port
