@@ -46,7 +46,8 @@ export class ReusedClusters implements Pick<ClusterKind, 'up'> {
     return {
       ...cluster,
       down: async () => {
-        this.free.push(kept)
+        if (cluster.contact?.lost.aborted) await cluster.down()
+        else this.free.push(kept)
       },
     }
   }

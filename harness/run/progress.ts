@@ -81,7 +81,11 @@ export class Progress {
     }
     if (record.phase === 'healed') {
       this.active.delete(f)
-      this.printLine(`${chalk.green(f)} healed in ${record.healMs} ms: ${record.evidence.summary}`)
+      this.printLine(
+        error === undefined
+          ? `${chalk.green(f)} healed in ${record.healMs} ms: ${record.evidence.summary}`
+          : `${chalk.red(f)} was not healed: ${record.evidence.summary}`,
+      )
     }
   }
 

@@ -31,7 +31,7 @@ export interface Agent {
   /** Files of a process' control groups, named `CONTROLLER/FILE`, as lines `CONTROLLER FILE LINE`. */
   readGroups(pid: number, files: readonly string[]): Promise<string>
   readonly memory: Memory
-  /** Aborts with the reason when the connection has broken and cannot be opened again. */
+  /** Aborts when the connection has broken and cannot be opened again. */
   readonly gone: AbortSignal
   close(): void
 }
@@ -270,7 +270,7 @@ class AgentChannel implements Agent {
   }
 
   #giveUp(request: Request, error: Error): void {
-    if (!this.#isClosed) this.#gone.abort(error)
+    if (!this.#isClosed) this.#gone.abort()
     request.reject(error)
   }
 

@@ -36,8 +36,9 @@ export class EngineContact implements Contact {
     private readonly hosts: readonly Host[],
     private readonly tunnel: OpenTunnel | undefined,
   ) {
-    for (const { gone } of [...hosts.map(({ agent }) => agent), ...(tunnel ? [tunnel] : [])])
-      gone.addEventListener('abort', () => this.lose(messageOf(gone.reason)))
+    for (const { agent } of hosts)
+      agent.gone.addEventListener('abort', () => this.lose('the engine or the agent has stopped'))
+    tunnel?.gone.addEventListener('abort', () => this.lose(messageOf(tunnel.gone.reason)))
     this.heartbeat = tunnel && setInterval(() => void this.beat(), HEARTBEAT_MS).unref()
   }
 

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest'
+import { type Checker, unlimited } from '../core/checker.ts'
+import { type Events, historyOf, observed, phase, read } from '../testing/run-histories.ts'
+import { exceptOutages } from './outage.ts'
+import { processes } from './processes.ts'
+import { progressWithin } from './progress.ts'
+
+const judge = (check: Checker, ...parts: readonly Events[]) => {
+  const verdict = check(historyOf(phase(0, 'main'), ...parts), unlimited)
+  return verdict.valid === 'unknown' ? verdict.code : verdict.valid
+}
+const outage = (at: number, forS: number) => observed(at, { kind: 'outage', forMs: forS * 1000 })
+const loss = (at: number) => observed(at, { kind: 'outage', forMs: 0, isFinal: true })
+
+test('silence is no violation if the tunnel was silent too', () => {
+  const check = exceptOutages('liveness', progressWithin({ withinMs: 1000 }))
+  const silence = [read(1), ...[2, 4, 6].map((at) => read(at, { error: 'timeout' }))]
+  expect(judge(check, ...silence)).toBe(false)
+  expect(judge(check, ...silence, outage(7, 6))).toBe('lost-contact')
+  expect(judge(check, read(1), outage(7, 6))).toBe(true)
+})
+
+test('an exit is no crash if the engine was shutting down', () => {
+  const check = exceptOutages('exits', processes)
+  const exit = observed(10, { kind: 'exit', node: 'n1', exitCode: 0 })
+  expect(judge(check, read(1), exit, loss(10.5))).toBe('lost-contact')
+  expect(judge(check, read(1), exit, loss(20))).toBe(false)
+  expect(judge(check, read(1), exit, outage(12, 3))).toBe(false)
+})
+
+test('a wrong answer stays a violation, unless an outage has cut the final reads short', () => {
+  const blameLastRead = exceptOutages('final reads', (history) => {
+    const last = [...history.operations()].findLast(({ invoke }) => invoke.f === 'read')!
+    return { valid: false, anomalies: [{ type: 'lost', summary: '', ops: [last.invoke.index] }] }
+  })
+  expect(judge(blameLastRead, read(1), loss(2))).toBe(false)
+  expect(judge(blameLastRead, read(1), phase(10, 'final'), loss(11))).toBe(false)
+  expect(judge(blameLastRead, outage(5, 3), phase(10, 'final'), read(11))).toBe(false)
+  expect(judge(blameLastRead, phase(10, 'final'), read(11), outage(20, 8))).toBe('lost-contact')
+})
