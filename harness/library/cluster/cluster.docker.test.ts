@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { baseImage } from '../../cluster/docker/dockerfile.ts'
 import { openEngine } from '../../cluster/docker/engine.ts'
 import { labelOf } from '../../cluster/docker/labels.ts'
@@ -92,12 +92,14 @@ test('the example of the docs shows the write that a failover of Redis loses', a
   expect(await countCreated(job)).toBe(0)
 })
 
-describe('a cluster from a compose file', () => {
+describe('a cluster from a compose file, through the tunnel', () => {
   const interrupt = new AbortController()
   let cluster: TestCluster
   beforeAll(async () => {
     const compose = pathToFileURL(write('compose.yaml', composeFile))
+    vi.stubEnv('SCHISM_TUNNEL', 'always')
     cluster = await startCluster({ compose, services: ['w*'] }, { signal: interrupt.signal })
+    vi.unstubAllEnvs()
   })
   afterAll(() => cluster?.stop())
 
@@ -133,8 +135,12 @@ describe('a cluster from a compose file', () => {
     await expect(idle).rejects.toBeInstanceOf(FaultWithoutEffect)
   })
 
-  test('reports a crash, but not a kill', async () => {
+  test('refuses connections after a kill, and reports only a crash as an exit', async () => {
+    const addresses = [cluster.endpoint('web'), await cluster.forward('web')]
+    expect(addresses[1]!.host).toBe('127.0.0.1')
     await cluster.inject('kill', { targets: 'all' })
+    for (const address of addresses)
+      await expect(once(connect(address), 'connect')).rejects.toThrow('connect ECONNREFUSED')
     await cluster.heal()
     await cluster.ready()
     expect(await cluster.exits()).toEqual([])
@@ -180,7 +186,9 @@ test('a process that is killed or forgets to stop leaves nothing, and attached c
   ])
   await expect.poll(() => countCreated(job), { timeout: 120_000, interval: 250 }).toBe(0)
 
+  vi.stubEnv('SCHISM_TUNNEL', 'always')
   await using cluster = await attachContainers({ web: container.id })
+  vi.unstubAllEnvs()
   await expect.poll(() => connects(cluster, 'web')).toBe(true)
   // The port is now open, so `ready` notes it and waits for it from here on.
   await cluster.ready()

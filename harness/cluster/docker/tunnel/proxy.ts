@@ -51,7 +51,7 @@ export const startProxy = async (context: ProxyContext): Promise<TunnelProxy> =>
 /** The connections to the data port, by the port that they come from. */
 class UnclaimedSockets {
   private readonly sockets = new Map<string, Socket>()
-  private readonly arrivals = new EventEmitter()
+  private readonly arrivals = new EventEmitter().setMaxListeners(0)
 
   add(socket: Socket): void {
     const port = String(socket.remotePort)
