@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { whyNoEngine } from './harness/cluster/docker/engine.ts'
 import ClosingLine from './scripts/closing-line.ts'
 import { plainExports } from './scripts/plain-exports.ts'
-import { engineAnswers } from './scripts/setup.mjs'
 
 const exclude = ['node_modules/**', 'dist/**', 'results/runs/**']
 
@@ -88,10 +88,8 @@ const unless = (missing: boolean, what: string): boolean => {
   return false
 }
 
-const engine = unless(
-  !(await engineAnswers()),
-  'no Docker engine answers, so no test runs against real systems (scripts/install-docker.sh)',
-)
+const noEngine = await whyNoEngine()
+const engine = unless(noEngine !== undefined, `no test runs against real systems: ${noEngine}`)
 const qemu = unless(
   !existsSync('/usr/bin/qemu-system-x86_64'),
   'there is no QEMU, so nothing is replayed in the deterministic machine (apt-get install qemu-system-x86)',

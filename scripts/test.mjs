@@ -2,4 +2,4 @@
 import { run, setUp } from './setup.mjs'
 
 await setUp()
-run('npx', ['vitest', 'run', ...process.argv.slice(2)])
+run(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...process.argv.slice(2)])

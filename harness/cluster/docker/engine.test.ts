@@ -1,20 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { EnvironmentError } from '../../errors.ts'
 import { findLiveness, ownController } from './controller.ts'
-import { attempt, engineAddress, reasonOf } from './engine.ts'
+import { attempt, reasonOf } from './engine.ts'
 import { joinFrames } from './logs.ts'
 
 const coded = (code: string) => Object.assign(new Error(`connect ${code}`), { code })
 
 describe('reasonOf', () => {
-  it('says how to get an engine where none answers', () => {
-    const advice = `no Docker engine answers at ${engineAddress()}: run bash scripts/install-docker.sh`
-    expect(reasonOf(coded('ENOENT'))).toBe(advice)
-    expect(reasonOf(coded('ECONNREFUSED'))).toBe(advice)
-  })
-  it('says what to do where the socket is closed to us', () => {
-    expect(reasonOf(coded('EACCES'))).toMatch(/^permission denied on .*usermod -aG docker/)
-  })
   it("gives the engine's own words on one line", () => {
     const error = Object.assign(new Error('(HTTP 500)'), { json: { message: 'a\n b' } })
     expect(reasonOf(error)).toBe('a; b')
@@ -28,8 +20,8 @@ describe('attempt', () => {
     await expect(attempt('x', refused(500))).rejects.toThrow(new EnvironmentError('cannot x: no'))
   })
   it('names an engine out of reach without more ado', async () => {
-    const failing = attempt('x', () => Promise.reject(coded('ENOENT')))
-    await expect(failing).rejects.toThrow(/^no Docker engine answers at /)
+    const failing = attempt('x', () => Promise.reject(coded('ECONNRESET')))
+    await expect(failing).rejects.toThrow(/^the Docker engine at .* broke the connection off/)
   })
   it('bears the statuses that it is told to', async () => {
     expect(await attempt('x', refused(404), [404])).toBeUndefined()

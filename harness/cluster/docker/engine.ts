@@ -5,7 +5,9 @@
 import { createRequire } from 'node:module'
 import type Docker from 'dockerode'
 import { EnvironmentError, messageOf } from '../../errors.ts'
-import { pathInPackage } from '../../version.ts'
+import { listCandidates, thisMachine } from './connection/choose.ts'
+import { type Endpoint, NoEngine } from './connection/endpoint.ts'
+import { Pool } from './connection/pool.ts'
 
 export type Engine = Docker
 
@@ -20,26 +22,66 @@ export interface EngineInfo {
 
 const require = createRequire(import.meta.url)
 
+const pools = new Map<string, Pool>()
+
+/** All clients of an engine share their connections, and the choice of the engine. */
+const poolOf = (other?: Endpoint): Pool => {
+  const machine = thisMachine()
+  const key = JSON.stringify(other ?? machine)
+  const listOwn = () => listCandidates(machine)
+  if (!pools.has(key)) pools.set(key, new Pool(other ? () => [other] : listOwn, machine.platform))
+  return pools.get(key)!
+}
+
 /**
- * A client of an engine. Connects at the first call.
- * @param address absent: the engine that DOCKER_HOST names, or the default socket
+ * A client of an engine. Finds the engine and connects at the first call; a call rejects with NoEngine if that fails.
+ * @param other absent: the engine that `docker` would use, or else the first one that answers at a usual socket
  */
-export const openEngine = (address?: Docker.DockerOptions): Engine => {
-  // dockerode loads SSH and gRPC, which takes longer than many commands that need no engine take in all.
+export const openEngine = (other?: Endpoint): Engine => {
+  // dockerode loads gRPC, which takes longer than many commands that need no engine take in all.
   const Client: typeof Docker = require('dockerode')
+  // The pool makes the connections, so dockerode only has to speak HTTP.
+  const options = { socketPath: 'engine', agent: poolOf(other) }
+  const { env } = process
+  // dockerode has its own reading of DOCKER_HOST, and throws for some settings that `docker` accepts.
+  process.env = {}
   try {
-    return new Client(address)
-  } catch (error) {
-    throw new EnvironmentError(messageOf(error))
+    return new Client(options)
+  } finally {
+    process.env = env
   }
 }
 
-export const engineAddress = (): string => process.env.DOCKER_HOST ?? 'unix:///var/run/docker.sock'
+/** The address of the engine, for messages. Until one has answered, it is the first that will be tried. */
+export const engineAddress = (): string => {
+  const pool = poolOf()
+  try {
+    return (pool.endpoint ?? pool.listCandidates()[0]).address
+  } catch {
+    return 'an invalid address'
+  }
+}
+
+/** Why no engine can be used, and what to do; undefined if one answers. */
+export const whyNoEngine = (): Promise<string | undefined> =>
+  poolOf()
+    .find()
+    .then(() => undefined, messageOf)
+
+const DESCRIBE_WITHIN_MS = 120_000
 
 /** @throws EnvironmentError that says how to get an engine, if none answers */
 export const describeEngine = async (engine: Engine): Promise<EngineInfo> => {
+  // An engine that is stuck may still answer a ping. dockerode's types lack this argument.
+  const limit = [{ abortSignal: AbortSignal.timeout(DESCRIBE_WITHIN_MS) }] as unknown as []
   const [version, info] = await attempt('ask the Docker engine for its version', () =>
-    Promise.all([engine.version(), engine.info() as Promise<Record<string, unknown>>]),
+    Promise.all([
+      engine.version(...limit),
+      engine.info(...limit) as Promise<Record<string, unknown>>,
+    ]).catch((error: unknown) => {
+      if (detailsOf(error).code !== 'ABORT_ERR') throw error
+      throw new Error(`no answer within ${DESCRIBE_WITHIN_MS / 1000} s; restart the engine`)
+    }),
   )
   return {
     version: version.Version,
@@ -67,17 +109,8 @@ export const reasonOf = (error: unknown): string => {
 
 /** Why no engine answers, and what to do; undefined if the engine itself refused. */
 const whyUnreachable = (error: unknown): string | undefined => {
-  const { code = '' } = detailsOf(error)
-  if (code === 'EACCES' || code === 'EPERM')
-    return (
-      `permission denied on ${engineAddress()}: run as root, or add your user to the group docker ` +
-      '(usermod -aG docker $USER) and log in again'
-    )
-  if (['ENOENT', 'ECONNREFUSED', 'ENOTFOUND', 'ETIMEDOUT'].includes(code))
-    return (
-      `no Docker engine answers at ${engineAddress()}: ` +
-      `run bash ${pathInPackage('scripts/install-docker.sh')}`
-    )
+  if (error instanceof NoEngine) return error.message
+  const { code } = detailsOf(error)
   if (code === 'ECONNRESET' || code === 'EPIPE')
     return `the Docker engine at ${engineAddress()} broke the connection off`
   return undefined

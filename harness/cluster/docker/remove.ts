@@ -10,6 +10,7 @@ import { succeeds } from '../../promises.ts'
 import type { CleanReport } from '../cluster.ts'
 import { imageId } from './base-image.ts'
 import { runCommand } from './channel.ts'
+import { NoEngine } from './connection/endpoint.ts'
 import { findLiveness, ownController } from './controller.ts'
 import { jailOf, mountPointOf } from './disks/jail.ts'
 import { thawArgv } from './disks/storage.ts'
@@ -75,6 +76,7 @@ export const removeOnAllHosts = async (
   const others = await Promise.allSettled(
     openOtherEngines().map(({ address, engine }) =>
       removeUntilNone(engine, select, 'not networks').catch((error: unknown) => {
+        if (error instanceof NoEngine) throw error
         const reason = messageOf(error).replace(engineAddress(), address)
         throw new EnvironmentError(`SCHISM_ENGINES: ${reason}`)
       }),

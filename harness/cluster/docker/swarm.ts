@@ -6,6 +6,7 @@
 import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
 import { imageId } from './base-image.ts'
 import type { PreparedImage } from './build.ts'
+import { endpointAt, thisMachine } from './connection/choose.ts'
 import { attempt, type Engine, openEngine } from './engine.ts'
 
 export interface OtherEngine {
@@ -19,11 +20,11 @@ export const openOtherEngines = (): readonly OtherEngine[] =>
     .split(',')
     .filter(Boolean)
     .map((address) => {
-      const [, socketPath, host, port] =
-        /^(?:unix:\/\/(\/.+)|tcp:\/\/(.+):(\d+))$/.exec(address) ?? []
-      if ((socketPath ?? host) === undefined)
-        throw new UsageError(`SCHISM_ENGINES: ${address}: expected unix:///PATH or tcp://HOST:PORT`)
-      return { address, engine: openEngine(socketPath ? { socketPath } : { host, port }) }
+      try {
+        return { address, engine: openEngine(endpointAt(address, 'SCHISM_ENGINES', thisMachine())) }
+      } catch (error) {
+        throw new UsageError(messageOf(error))
+      }
     })
 
 interface SwarmInfo {
@@ -40,11 +41,10 @@ export const requireSwarm = async (own: Engine, others: readonly OtherEngine[]):
   const members = await attempt('list the nodes of the Swarm', () => own.listNodes())
   const seen = new Set([Swarm.NodeID])
   for (const { address, engine } of others) {
-    const info = await (engine.info() as Promise<SwarmInfo>).catch((error: unknown) => {
-      throw new EnvironmentError(
-        `SCHISM_ENGINES: no engine answers at ${address}: ${messageOf(error)}`,
-      )
-    })
+    const info = await attempt(
+      `ask ${address} for its Swarm`,
+      () => engine.info() as Promise<SwarmInfo>,
+    )
     const id = info.Swarm.NodeID
     if (seen.has(id))
       throw new UsageError(

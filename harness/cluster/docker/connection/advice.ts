@@ -1,0 +1,111 @@
+/** Why a connection to an engine failed, and what to do about it on this platform, in one line. */
+import { messageOf } from '../../../errors.ts'
+import { pathInPackage } from '../../../version.ts'
+import type { Endpoint, SocketEndpoint, SshEndpoint, TcpEndpoint } from './endpoint.ts'
+import { SshFailure } from './ssh.ts'
+
+/** A server has answered, but not as an engine does. */
+export class WrongAnswer extends Error {
+  constructor(
+    readonly firstLine: string,
+    readonly status: number | undefined,
+  ) {
+    super(`it answers ${JSON.stringify(firstLine.slice(0, 60))}`)
+  }
+}
+
+export const codeOf = (error: unknown): string => String(Object(error).code ?? '')
+
+/** The address, and the setting that names it. */
+export const placeOf = ({ address, source }: Endpoint): string =>
+  source === undefined ? address : `${address} (${source})`
+
+export const explain = (endpoint: Endpoint, error: unknown, platform: NodeJS.Platform): string => {
+  if (endpoint.kind === 'socket') return explainSocket(endpoint, error, platform)
+  return endpoint.kind === 'tcp' ? explainTcp(endpoint, error) : explainSsh(endpoint, error)
+}
+
+const howToInstall = (platform: NodeJS.Platform): string => {
+  if (platform === 'darwin')
+    return 'start or install Docker Desktop, OrbStack, Colima or Podman machine'
+  if (platform === 'win32')
+    return 'start or install Docker Desktop, Rancher Desktop or Podman machine'
+  return `start or install Docker or Podman; on Debian, run bash ${pathInPackage('scripts/install-docker.sh')}`
+}
+
+/** The path of a socket tells which product serves it. */
+const HOW_TO_START: readonly (readonly [RegExp, string])[] = [
+  [/\.docker\/(run|desktop)\/|dockerDesktop/, 'start Docker Desktop'],
+  [/colima\//, 'run "colima start"'],
+  [/\.orbstack\//, 'start OrbStack'],
+  [/\.rd\//, 'start Rancher Desktop with the dockerd engine'],
+  [/podman[-/]machine/, 'run "podman machine start"'],
+  [/^\/run\/podman\//, 'run "sudo systemctl start podman.socket"'],
+  [/\/podman\.sock$/, 'run "systemctl --user start podman.socket"'],
+  [/^\/run\/user\//, 'run "systemctl --user start docker"'],
+]
+
+const explainSocket = (
+  endpoint: SocketEndpoint,
+  error: unknown,
+  platform: NodeJS.Platform,
+): string => {
+  const code = codeOf(error)
+  if (code === 'EACCES' || code === 'EPERM')
+    return `permission denied on ${placeOf(endpoint)}: ${howToGetAccess(endpoint, platform)}`
+  const start = HOW_TO_START.find(([pattern]) => pattern.test(endpoint.path))?.[1]
+  const isAbsent = code === 'ENOENT' || code === 'ECONNREFUSED'
+  const reason = isAbsent ? '' : `${messageOf(error)}; `
+  const advice = start ?? (isAbsent ? howToInstall(platform) : 'restart the engine')
+  return `no Docker engine answers at ${placeOf(endpoint)}: ${reason}${advice}`
+}
+
+const howToGetAccess = ({ path }: SocketEndpoint, platform: NodeJS.Platform): string => {
+  if (platform === 'win32') return 'add your user to the group docker-users, and sign in again'
+  if (platform === 'darwin') return 'start the engine as your own user'
+  if (path.includes('podman'))
+    return 'run as root, or start a rootless engine with "systemctl --user start podman.socket"'
+  return 'run as root, or add your user to the group docker (usermod -aG docker $USER) and log in again'
+}
+
+const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
+  const place = placeOf(endpoint)
+  const { tls } = endpoint
+  const code = codeOf(error)
+  if (error instanceof WrongAnswer && tls === undefined && (error.status ?? 400) === 400)
+    return (
+      `the server at ${place} seems to expect TLS: ` +
+      'set DOCKER_TLS_VERIFY=1, and DOCKER_CERT_PATH to the folder with ca.pem, cert.pem and key.pem'
+    )
+  if (tls !== undefined) {
+    // OpenSSL's messages begin with addresses and the names of its source files.
+    const reason = Object(error).reason ?? messageOf(error)
+    if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/.test(code))
+      return `the server at ${place} does not use TLS: check the port, or turn TLS off (DOCKER_TLS_VERIFY, DOCKER_TLS)`
+    if (code.includes('_ALERT_'))
+      return `the Docker engine at ${place} rejects the client certificate (${reason}): check cert.pem and key.pem in ${tls.folder}`
+    if (code.startsWith('ERR_OSSL'))
+      return `cannot use cert.pem and key.pem in ${tls.folder} (${reason}): expected a certificate and its unencrypted key, in PEM`
+    if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+      return `the certificate of ${place} is for another name (${reason}): use one of its names in the address`
+    if (/CERT|SIGNATURE/.test(code))
+      return `the certificate of ${place} is not trusted (${reason}): check ca.pem in ${tls.folder}`
+  }
+  // With several addresses for a name, the error has a code but no message.
+  const reason = messageOf(error) || code
+  return `no Docker engine answers at ${place}: ${reason}; check the address, and that the engine has started`
+}
+
+const explainSsh = (endpoint: SshEndpoint, error: unknown): string => {
+  const place = placeOf(endpoint)
+  if (codeOf(error) === 'ENOENT')
+    return `cannot reach ${place}: there is no ssh program in PATH; install OpenSSH's client`
+  const login = ['ssh', ...endpoint.destination.filter((word) => word !== '--')].join(' ')
+  const reason = messageOf(error).replace(/\.$/, '')
+  if (error instanceof SshFailure && error.exitCode === 255)
+    return `cannot log in to ${place}: ${reason}; "${login}" must work without a question`
+  if (error instanceof WrongAnswer && error.status === undefined)
+    return `no Docker engine answers at ${place}: ${reason}; the shell on the server must print nothing when it starts`
+  const check = [login, ...endpoint.command.slice(0, -2), 'version'].join(' ')
+  return `no Docker engine answers at ${place}: ${reason}; "${check}" must work`
+}

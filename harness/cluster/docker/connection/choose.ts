@@ -1,0 +1,181 @@
+/**
+ * Which engine the user means. The order is that of `docker`: DOCKER_HOST, DOCKER_CONTEXT, then the current context.
+ * Podman's CONTAINER_HOST comes next. Only if nothing names an engine are the usual sockets tried.
+ */
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { messageOf } from '../../../errors.ts'
+import { suggestion } from '../../../suggestion.ts'
+import {
+  DEFAULT_PIPE,
+  DEFAULT_SOCKET,
+  type Endpoint,
+  NoEngine,
+  parseAddress,
+  type Tls,
+} from './endpoint.ts'
+
+/** The variables that take part in the choice. */
+const VARIABLES = [
+  'DOCKER_HOST',
+  'DOCKER_CONTEXT',
+  'DOCKER_CONFIG',
+  'DOCKER_TLS',
+  'DOCKER_TLS_VERIFY',
+  'DOCKER_CERT_PATH',
+  'DOCKER_TLS_CERTDIR',
+  'CONTAINER_HOST',
+  'CONTAINER_SSHKEY',
+  'COLIMA_HOME',
+  'XDG_CONFIG_HOME',
+  'XDG_RUNTIME_DIR',
+] as const
+
+/** The machine that schism runs on. */
+export interface Machine {
+  readonly env: Readonly<Partial<Record<(typeof VARIABLES)[number], string>>>
+  readonly platform: NodeJS.Platform
+  readonly home: string
+  readonly temp: string
+  readonly uid: number | undefined
+}
+
+/** An empty variable counts as unset, as it does for `docker`. */
+export const thisMachine = (): Machine => ({
+  env: Object.fromEntries(VARIABLES.map((name) => [name, process.env[name] || undefined])),
+  platform: process.platform,
+  home: findHome(),
+  temp: tmpdir(),
+  uid: process.getuid?.(),
+})
+
+/** A container may run as a user that has no name and no home. */
+const findHome = (): string => {
+  try {
+    return homedir()
+  } catch {
+    return '/'
+  }
+}
+
+export type Candidates = readonly [Endpoint, ...Endpoint[]]
+
+/** The one engine that the user has named, or else the usual places in order. @throws NoEngine for a wrong setting */
+export const listCandidates = (machine: Machine): Candidates => {
+  const { env } = machine
+  if (env.DOCKER_HOST) return [endpointAt(env.DOCKER_HOST, 'DOCKER_HOST', machine)]
+  const context = env.DOCKER_CONTEXT ?? readCurrentContext(machine)
+  if (context && context !== 'default') return [readContext(context, machine)]
+  const tlsVariable = (['DOCKER_TLS_VERIFY', 'DOCKER_TLS'] as const).find((name) => env[name])
+  if (tlsVariable) return [endpointAt('tcp://localhost:2376', tlsVariable, machine)]
+  const standard = machine.platform === 'win32' ? DEFAULT_PIPE : DEFAULT_SOCKET
+  if (env.DOCKER_CONTEXT) return [parseAddress(standard, { source: 'DOCKER_CONTEXT' })]
+  if (env.CONTAINER_HOST) {
+    const podman = { keyFile: env.CONTAINER_SSHKEY }
+    return [parseAddress(env.CONTAINER_HOST, { source: 'CONTAINER_HOST', podman })]
+  }
+  const service = serviceCertificates(machine) ? ['tcp://docker:2376'] : []
+  return [
+    parseAddress(standard),
+    ...usualSockets(machine).map((address) => parseAddress(address)),
+    ...service.map((address) => endpointAt(address, 'DOCKER_TLS_CERTDIR', machine)),
+  ]
+}
+
+/** An address with the TLS settings of the variables. @throws NoEngine */
+export const endpointAt = (address: string, source: string, machine: Machine): Endpoint =>
+  parseAddress(address, { source, readTls: () => readTlsOfVariables(machine) })
+
+const usualSockets = ({ env, platform, home, temp, uid }: Machine): readonly string[] => {
+  if (platform === 'win32')
+    return ['dockerDesktopLinuxEngine', 'podman-machine-default'].map(
+      (name) => `npipe:////./pipe/${name}`,
+    )
+  const runtime = env.XDG_RUNTIME_DIR ?? `/run/user/${uid}`
+  const podmanMachine = `${home}/.local/share/containers/podman/machine`
+  return [
+    `${home}/.docker/run/docker.sock`,
+    `${home}/.docker/desktop/docker.sock`,
+    `${env.COLIMA_HOME ?? `${home}/.colima`}/default/docker.sock`,
+    `${env.XDG_CONFIG_HOME ?? `${home}/.config`}/colima/default/docker.sock`,
+    `${home}/.orbstack/run/docker.sock`,
+    `${home}/.rd/docker.sock`,
+    `${runtime}/docker.sock`,
+    // A rootful engine can inject more kinds of fault.
+    '/run/podman/podman.sock',
+    `${runtime}/podman/podman.sock`,
+    `${temp}/podman/podman-machine-default-api.sock`,
+    `${runtime}/podman/podman-machine-default-api.sock`,
+    `${podmanMachine}/podman.sock`,
+    `${podmanMachine}/qemu/podman.sock`,
+  ].map((path) => `unix://${path}`)
+}
+
+const configFolder = ({ env, home }: Machine): string => env.DOCKER_CONFIG ?? join(home, '.docker')
+
+/** `docker`, too, goes on without a file that it cannot read. */
+const readJson = (file: string) => {
+  try {
+    return JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''))
+  } catch {
+    return undefined
+  }
+}
+
+const readCurrentContext = (machine: Machine): string =>
+  String(readJson(join(configFolder(machine), 'config.json'))?.currentContext ?? '')
+
+const readContext = (name: string, machine: Machine): Endpoint => {
+  const store = join(configFolder(machine), 'contexts')
+  const readMeta = (id: string) => readJson(join(store, 'meta', id, 'meta.json'))
+  const id = createHash('sha256').update(name).digest('hex')
+  const { Host, SkipTLSVerify } = readMeta(id)?.Endpoints?.docker ?? {}
+  if (typeof Host !== 'string') {
+    const ids = existsSync(join(store, 'meta')) ? readdirSync(join(store, 'meta')) : []
+    const known = ['default', ...ids.flatMap((other) => readMeta(other)?.Name ?? [])]
+    const place = machine.env.DOCKER_CONTEXT
+      ? 'DOCKER_CONTEXT'
+      : join(configFolder(machine), 'config.json')
+    throw new NoEngine(`${place}: unknown Docker context '${name}'${suggestion(name, known)}`)
+  }
+  const readTls = (): Tls | undefined => {
+    const tls = readTlsFiles(join(store, 'tls', id, 'docker'), !SkipTLSVerify)
+    return SkipTLSVerify || tls.ca || tls.cert ? tls : undefined
+  }
+  return parseAddress(Host, { source: `Docker context ${name}`, readTls })
+}
+
+/** The folder in which a Docker-in-Docker service has put certificates for its clients. The `docker` image looks there too. */
+const serviceCertificates = ({ env }: Machine): string | undefined => {
+  const folder = env.DOCKER_TLS_CERTDIR && join(env.DOCKER_TLS_CERTDIR, 'client')
+  return folder && existsSync(join(folder, 'key.pem')) ? folder : undefined
+}
+
+const readTlsOfVariables = (machine: Machine): Tls | undefined => {
+  const { DOCKER_TLS, DOCKER_TLS_VERIFY, DOCKER_CERT_PATH } = machine.env
+  const service = DOCKER_CERT_PATH ? undefined : serviceCertificates(machine)
+  // Any value turns verification on, even 0.
+  const verify = Boolean(DOCKER_TLS_VERIFY ?? service)
+  if (!verify && !DOCKER_TLS) return undefined
+  const tls = readTlsFiles(DOCKER_CERT_PATH ?? service ?? configFolder(machine), verify)
+  if (verify && tls.ca === undefined)
+    throw new NoEngine(
+      `DOCKER_TLS_VERIFY is set, but ${join(tls.folder, 'ca.pem')} does not exist: ` +
+        'set DOCKER_CERT_PATH to the folder with ca.pem, cert.pem and key.pem',
+    )
+  return tls
+}
+
+const readTlsFiles = (folder: string, verify: boolean): Tls => {
+  const read = (name: string): string | undefined => {
+    try {
+      return readFileSync(join(folder, name), 'utf8')
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+      throw new NoEngine(`cannot read the TLS files of the Docker engine: ${messageOf(error)}`)
+    }
+  }
+  return { folder, verify, ca: read('ca.pem'), cert: read('cert.pem'), key: read('key.pem') }
+}

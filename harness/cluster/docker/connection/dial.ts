@@ -1,0 +1,111 @@
+/** Opens one connection to an engine, and finds out whether the engine answers and can run schism's containers. */
+import { connect, isIP } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { setTimeout as delay } from 'node:timers/promises'
+import { connect as connectTls } from 'node:tls'
+import { placeOf, WrongAnswer } from './advice.ts'
+import { type Endpoint, NoEngine, type TcpEndpoint } from './endpoint.ts'
+import { SshFailure, SshStream } from './ssh.ts'
+
+export interface Connection extends Duplex {
+  ref(): this
+  unref(): this
+  setTimeout(ms: number, onIdle: () => void): this
+}
+
+/** Docker Desktop takes up to 10 s to wake its virtual machine. `ssh` gives up by itself after 30 s, with a better message. */
+const deadlineMs = ({ kind }: Endpoint): number => (kind === 'ssh' ? 45_000 : 20_000)
+
+/** Docker 20.10 and Podman 4. */
+const OLDEST_API = '1.41'
+
+const openStream = (endpoint: Endpoint): Connection => {
+  if (endpoint.kind === 'socket') return connect(endpoint.path)
+  if (endpoint.kind === 'ssh') return new SshStream(endpoint)
+  // Clients' requests go through these connections, so none may wait for the one before. The probes notice a host that has gone.
+  return openTcp(endpoint).setNoDelay(true).setKeepAlive(true, 10_000)
+}
+
+const openTcp = ({ host, port, tls }: TcpEndpoint) => {
+  if (tls === undefined) return connect({ host, port })
+  const { ca, cert, key, verify } = tls
+  const name = isIP(host) ? {} : { servername: host }
+  return connectTls({ host, port, ...name, ca, cert, key, rejectUnauthorized: verify })
+}
+
+/** Gives a stream a limited time to become ready, and destroys it if it does not. */
+const awaitReady = (
+  endpoint: Endpoint,
+  watch: (stream: Connection, settle: (error?: Error) => void) => void,
+): Promise<Connection> =>
+  new Promise((resolve, reject) => {
+    const stream = openStream(endpoint)
+    const ms = deadlineMs(endpoint)
+    const timer = setTimeout(() => settle(new Error(`no answer within ${ms / 1000} s`)), ms)
+    const onClose = (): void => settle(new Error('the connection was closed without an answer'))
+    const settle = (error?: Error): void => {
+      clearTimeout(timer)
+      stream.off('close', onClose)
+      if (error === undefined) resolve(stream.off('error', settle))
+      else {
+        stream.destroy()
+        reject(error)
+      }
+    }
+    stream.on('error', settle).on('close', onClose)
+    watch(stream, settle)
+  })
+
+/** A connection to an engine that has answered before. */
+export const dial = (endpoint: Endpoint): Promise<Connection> => {
+  // Only an answer shows that ssh has logged in.
+  if (endpoint.kind === 'ssh') return dialAndPing(endpoint)
+  const event = endpoint.kind === 'tcp' && endpoint.tls ? 'secureConnect' : 'connect'
+  return awaitReady(endpoint, (stream, settle) => stream.once(event, () => settle()))
+}
+
+const LOGIN_RETRIES = 4
+
+/** A connection on which the engine has answered. @throws NoEngine if the engine is of no use, or the error of the connection */
+export const dialAndPing = async (endpoint: Endpoint): Promise<Connection> => {
+  for (let retries = 0; ; retries++)
+    try {
+      return await ping(endpoint)
+    } catch (error) {
+      // A busy sshd drops some connections before they log in.
+      const isDropped =
+        error instanceof SshFailure && error.message.includes('kex_exchange_identification')
+      if (!isDropped || retries === LOGIN_RETRIES) throw error
+      await delay(250 * 2 ** retries)
+    }
+}
+
+const ping = (endpoint: Endpoint): Promise<Connection> =>
+  awaitReady(endpoint, (stream, settle) => {
+    let head = ''
+    const onData = (chunk: Buffer): void => {
+      head += chunk.toString('latin1')
+      const mayBeHttp = 'HTTP/'.startsWith(head.slice(0, 5)) && head.length < 16_384
+      if (mayBeHttp && !head.includes('\r\n\r\n')) return
+      stream.off('data', onData)
+      settle(findObjection(endpoint, head))
+    }
+    stream.on('data', onData).write('HEAD /_ping HTTP/1.1\r\nHost: localhost\r\n\r\n')
+  })
+
+const findObjection = (endpoint: Endpoint, head: string): Error | undefined => {
+  const status = /^HTTP\/1\.\d (\d+)/.exec(head)?.[1]
+  const api = /^api-version: *(\S+)/im.exec(head)?.[1]
+  if (api !== undefined && api.localeCompare(OLDEST_API, 'en', { numeric: true }) < 0)
+    return new NoEngine(
+      `the engine at ${placeOf(endpoint)} has API version ${api}, but schism needs ${OLDEST_API}: ` +
+        'upgrade to Docker 20.10, Podman 4, or later',
+    )
+  if (/^ostype: *windows/im.test(head))
+    return new NoEngine(
+      `the engine at ${placeOf(endpoint)} runs Windows containers, but schism needs Linux containers: ` +
+        'choose "Switch to Linux containers" in the menu of Docker Desktop',
+    )
+  if (status === '200') return undefined
+  return new WrongAnswer(head.split(/\r?\n/)[0]!, status === undefined ? undefined : Number(status))
+}

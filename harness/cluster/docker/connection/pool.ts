@@ -1,0 +1,121 @@
+/**
+ * The connections of this process to one engine. The first request decides which of the candidates that is. The choice
+ * then stays, so a run never continues on another engine.
+ *
+ * Node's own agent makes a new connection for every request that finds none idle. A login by SSH takes far longer than most
+ * requests do, so here a request takes whichever comes first: a new connection, or one that another request has finished with.
+ */
+import { Agent, type ClientRequest } from 'node:http'
+import { codeOf, explain } from './advice.ts'
+import type { Candidates } from './choose.ts'
+import { type Connection, dial, dialAndPing } from './dial.ts'
+import { type Endpoint, NoEngine } from './endpoint.ts'
+
+/** By default, sshd begins to drop connections when 10 have not yet logged in. Other processes need some of those. */
+const LOGINS_AT_ONCE = 3
+
+/** An idle socket is closed before an engine or a proxy would close it, which could hit a request. */
+const IDLE_MS = 5000
+
+/** Node's types leave out the method through which every request reaches its agent. */
+const { addRequest } = Agent.prototype as unknown as {
+  addRequest(this: Agent, request: ClientRequest, options: unknown): void
+}
+
+export class Pool extends Agent {
+  /** The engine that has answered. */
+  endpoint: Endpoint | undefined
+  private finding: Promise<Endpoint> | undefined
+  private readonly waiting: { readonly request: ClientRequest; readonly options: unknown }[] = []
+  /** Connections that no request has used yet. */
+  private readonly unused = new Set<Connection>()
+  private dialing = 0
+
+  constructor(
+    readonly listCandidates: () => Candidates,
+    private readonly platform: NodeJS.Platform,
+  ) {
+    // Node does not let idle connections keep the process alive.
+    super({ keepAlive: true, timeout: IDLE_MS })
+    this.on('free', () => this.serve())
+  }
+
+  /** A failure is not remembered: the engine may be started later. @throws NoEngine */
+  find(): Promise<Endpoint> {
+    this.finding ??= this.tryCandidates().catch((error: unknown) => {
+      this.finding = undefined
+      throw error
+    })
+    return this.finding
+  }
+
+  private async tryCandidates(): Promise<Endpoint> {
+    const failures: { readonly endpoint: Endpoint; readonly error: unknown }[] = []
+    for (const endpoint of this.listCandidates())
+      try {
+        this.keep(await dialAndPing(endpoint))
+        this.endpoint = endpoint
+        return endpoint
+      } catch (error) {
+        failures.push({ endpoint, error })
+      }
+    // An engine that is there but refuses says more than a stale socket, and that says more than a missing one.
+    const rank = (error: unknown): number => ['ECONNREFUSED', 'ENOENT'].indexOf(codeOf(error))
+    const { endpoint, error } = failures.toSorted((a, b) => rank(a.error) - rank(b.error))[0]!
+    throw this.describe(endpoint, error)
+  }
+
+  private describe(endpoint: Endpoint, error: unknown): NoEngine {
+    return error instanceof NoEngine ? error : new NoEngine(explain(endpoint, error, this.platform))
+  }
+
+  private keep(connection: Connection): void {
+    const forget = (): void => void this.unused.delete(connection)
+    connection.unref()
+    connection.setTimeout(IDLE_MS, () => this.unused.delete(connection) && connection.destroy())
+    connection.on('error', forget).on('end', forget).on('close', forget)
+    this.unused.add(connection)
+  }
+
+  addRequest(request: ClientRequest, options: unknown): void {
+    this.waiting.push({ request, options })
+    this.serve()
+  }
+
+  /** Node calls this for a request that finds no idle connection. `serve` passes one on only if an unused one is there. */
+  override createConnection(): Connection {
+    const [connection] = this.unused
+    this.unused.delete(connection!)
+    return connection!.ref()
+  }
+
+  private hasConnection(): boolean {
+    const idle = Object.values(this.freeSockets).flat()
+    return this.unused.size > 0 || idle.some((socket) => !socket!.destroyed)
+  }
+
+  private serve(): void {
+    while (this.waiting.length > 0 && this.hasConnection()) {
+      const { request, options } = this.waiting.shift()!
+      addRequest.call(this, request, options)
+    }
+    const kind = this.endpoint?.kind
+    const max = kind === undefined ? 1 : kind === 'ssh' ? LOGINS_AT_ONCE : Number.POSITIVE_INFINITY
+    while (this.dialing < Math.min(this.waiting.length, max)) void this.connect()
+  }
+
+  private async connect(): Promise<void> {
+    const { endpoint } = this
+    this.dialing++
+    try {
+      if (endpoint === undefined) await this.find()
+      else this.keep(await dial(endpoint))
+    } catch (error) {
+      const failure = endpoint === undefined ? error : this.describe(endpoint, error)
+      for (const { request } of this.waiting.splice(0))
+        Reflect.apply(request.onSocket, request, [undefined, failure])
+    }
+    this.dialing--
+    this.serve()
+  }
+}

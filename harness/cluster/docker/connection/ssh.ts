@@ -1,0 +1,109 @@
+/**
+ * A connection to an engine through the user's own `ssh` program, as `docker` makes it. So the user's configuration,
+ * keys and known hosts apply. Each connection is one process.
+ */
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import type { SshEndpoint } from './endpoint.ts'
+
+/** A run opens dozens of connections, so none may ask a question. A server that falls silent is given up after 30 s. */
+const OPTIONS = ['BatchMode=yes', 'ConnectTimeout=30', 'ServerAliveInterval=10']
+
+/** `ssh` has ended with an error. The message is the end of its error output. */
+export class SshFailure extends Error {
+  /** To the users of a stream, this is a broken connection like any other. */
+  readonly code = 'ECONNRESET'
+
+  constructor(
+    message: string,
+    /** 255 is an error of `ssh` itself; other codes are those of the command on the server. */
+    readonly exitCode: number | null,
+  ) {
+    super(message)
+  }
+}
+
+/** Has as much of a socket's interface as Node's HTTP client uses. */
+export class SshStream extends Duplex {
+  private readonly child: ChildProcessWithoutNullStreams
+  private errorOutput = ''
+
+  constructor({ destination, command }: SshEndpoint) {
+    super({ allowHalfOpen: false })
+    const options = OPTIONS.flatMap((option) => ['-o', option])
+    // Ctrl-C must not reach ssh: the run still needs the engine to heal and clean up. ssh ends when its input does.
+    this.child = spawn('ssh', [...options, '-T', ...destination, ...command], {
+      detached: process.platform !== 'win32',
+      windowsHide: true,
+    })
+    const { stdin, stdout, stderr } = this.child
+    this.child.on('error', (error) => this.destroy(error))
+    // A write fails only because ssh has ended, and its exit code says more.
+    stdin.on('error', () => {})
+    stdout.on('data', (chunk) => this.push(chunk) || stdout.pause())
+    stderr.setEncoding('utf8').on('data', (text) => {
+      this.errorOutput = (this.errorOutput + text).slice(-1000)
+    })
+    // A ProxyCommand or a ControlPersist process can keep the error output open, and then 'close' does not come.
+    this.child.on('exit', (code) => {
+      const timer = setTimeout(() => stderr.destroy(), 500)
+      stderr.on('close', () => clearTimeout(timer))
+      if (stderr.destroyed) clearTimeout(timer)
+      this.child.on('close', () => this.finish(code))
+    })
+  }
+
+  private finish(code: number | null): void {
+    const lines = this.errorOutput.trim().split(/\s*\n\s*/)
+    if (code === 0) this.push(null)
+    else this.destroy(new SshFailure(lines.slice(-2).join('; ') || 'ssh has ended', code))
+  }
+
+  override _read(): void {
+    this.child.stdout.resume()
+  }
+
+  override _write(chunk: Buffer, _: BufferEncoding, done: () => void): void {
+    this.child.stdin.write(chunk, () => done())
+  }
+
+  override _final(done: () => void): void {
+    this.child.stdin.end(() => done())
+  }
+
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    for (const pipe of this.child.stdio) pipe?.destroy()
+    this.child.kill()
+    done(error)
+  }
+
+  private handles() {
+    return [this.child, ...(this.child.stdio.slice(0, 3) as Socket[])]
+  }
+
+  ref(): this {
+    for (const handle of this.handles()) handle.ref()
+    return this
+  }
+
+  unref(): this {
+    for (const handle of this.handles()) handle.unref()
+    return this
+  }
+
+  /** An idle connection stays, because a new one is expensive. */
+  setTimeout(): this {
+    return this
+  }
+
+  /** `ssh` does this itself. */
+  setKeepAlive(): this {
+    return this
+  }
+
+  /** `ssh` does this itself. */
+  setNoDelay(): this {
+    return this
+  }
+}
