@@ -72,17 +72,17 @@ const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
   const place = placeOf(endpoint)
   const { tls } = endpoint
   const code = codeOf(error)
-  if (error instanceof WrongAnswer && tls === undefined && (error.status ?? 400) === 400)
+  if (error instanceof WrongAnswer && tls === undefined && error.status === 400)
     return (
       `the server at ${place} seems to expect TLS: ` +
       'set DOCKER_TLS_VERIFY=1, and DOCKER_CERT_PATH to the folder with ca.pem, cert.pem and key.pem'
     )
   if (tls !== undefined) {
     // OpenSSL's messages begin with addresses and the names of its source files.
-    const reason = Object(error).reason ?? messageOf(error)
-    if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/.test(code))
+    const reason: string = Object(error).reason ?? /SSL routines:\w*:([^:]+)/.exec(messageOf(error))?.[1] ?? messageOf(error)
+    if (/wrong version number|packet length too long/.test(reason))
       return `the server at ${place} does not use TLS: check the port, or turn TLS off (DOCKER_TLS_VERIFY, DOCKER_TLS)`
-    if (code.includes('_ALERT_'))
+    if (/alert.*(certificate|unknown ca)/.test(reason))
       return `the Docker engine at ${place} rejects the client certificate (${reason}): check cert.pem and key.pem in ${tls.folder}`
     if (code.startsWith('ERR_OSSL'))
       return `cannot use cert.pem and key.pem in ${tls.folder} (${reason}): expected a certificate and its unencrypted key, in PEM`
