@@ -5,12 +5,12 @@
  * `bundleDependencies` would do that too, but with three times the size: types, source maps, manuals, and binaries for
  * other runtimes. The files that Node loads, and the licenses, are copied unchanged.
  */
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { root } from './setup.mjs'
 
-/** Types, the modules of the runtime Bare, and optional native code. */
-const UNUSED_PACKAGE = /^(@types\/.*|bare-.*|cpu-features|nan|msgpackr-extract)$/
+/** Types, the modules of the runtime Bare, dockerode's SSH, and optional native code. */
+const UNUSED_PACKAGE = /^(@types\/.*|bare-.*|ssh2|msgpackr-extract)$/
 const UNUSED_FOLDER = /^(node_modules|tests?|examples?|docs?|benchmarks?|\..*)(\/|$)/
 const UNUSED_FILE = /\.([cm]?ts|map|md|markdown|cc|h|gypi?|node)$|\/\./
 const LICENSE = /licen[cs]e|notice|copying/i
@@ -49,5 +49,8 @@ if (!existsSync(stampFile) || readFileSync(stampFile, 'utf8') !== stamp) {
       recursive: true,
       filter: (file) => isUsed(relative(folder, file).replaceAll(sep, '/')),
     })
+  // dockerode always loads this, which would take a third of its time. schism uses the user's ssh program.
+  mkdirSync(join(dirname(stampFile), 'ssh2'))
+  writeFileSync(join(dirname(stampFile), 'ssh2/index.js'), '')
   writeFileSync(stampFile, stamp)
 }
