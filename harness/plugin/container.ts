@@ -43,7 +43,7 @@ export interface ImageBuild {
   readonly secrets?: Readonly<Record<string, string>>
 }
 
-/** A local file or folder, mounted read-only. */
+/** A local file or folder, mounted read-only as it was when the run began. */
 export interface BindMount {
   /** An absolute local path. */
   readonly from: string

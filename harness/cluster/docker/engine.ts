@@ -5,6 +5,7 @@
 import { createRequire } from 'node:module'
 import type Docker from 'dockerode'
 import { EnvironmentError, messageOf } from '../../errors.ts'
+import { pathInPackage } from '../../version.ts'
 import { listCandidates, thisMachine } from './connection/choose.ts'
 import { type Endpoint, NoEngine } from './connection/endpoint.ts'
 import { Pool } from './connection/pool.ts'
@@ -134,7 +135,7 @@ export async function attempt<T>(
   try {
     return await call()
   } catch (error) {
-    if (error instanceof EnvironmentError) throw error
+    if (error instanceof EnvironmentError || error instanceof UsageError) throw error
     if (tolerate.includes(detailsOf(error).statusCode ?? 0)) return undefined
     throw new EnvironmentError(whyUnreachable(error) ?? `cannot ${what}: ${reasonOf(error)}`)
   }

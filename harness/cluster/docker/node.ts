@@ -3,14 +3,9 @@
  * a restart of the node. The other one joins that namespace and runs the tested image, unmodified.
  */
 
-import { realpathSync } from 'node:fs'
-import { realpath, stat } from 'node:fs/promises'
-import { basename, dirname } from 'node:path'
 import type { Container, ContainerCreateOptions, HostConfig, MountConfig } from 'dockerode'
-import { execa } from 'execa'
 import { pack } from 'tar-stream'
-import { EnvironmentError } from '../../errors.ts'
-import type { ContainerSettings, Copy, NodeSpec, OwnedText } from '../../plugin/container.ts'
+import type { ContainerSettings, NodeSpec, OwnedText } from '../../plugin/container.ts'
 import type { Peer } from '../../plugin/members.ts'
 import { settleAll } from '../../promises.ts'
 import type { Agent } from './agent.ts'
@@ -18,6 +13,7 @@ import { mountOptions, prepareVolume, type Storage, type VolumeOptions } from '.
 import { attempt, type Engine } from './engine.ts'
 import { type Labels, labelOf } from './labels.ts'
 import type { Addresses, Subnet } from './subnet.ts'
+import type { Uploads } from './uploads.ts'
 
 /** The engine keeps the last 32 to 64 MB of a log, so that a node cannot fill the disk or our memory with it. */
 const keptLog = { 'max-size': '32m', 'max-file': '2' }
@@ -44,40 +40,6 @@ const networkSettings = ({ hosts = [], sysctls = {} }: ContainerSettings): HostC
   Sysctls: { ...sysctls },
 })
 
-/** The engine gets the paths that the user's consent was checked for: it would resolve `/proc/self` differently. */
-const bindsOf = ({ binds = [] }: ContainerSettings): MountConfig =>
-  binds.map(({ from, to }) => ({
-    Type: 'bind',
-    Source: realpathSync.native(from),
-    Target: to,
-    ReadOnly: true,
-  }))
-
-/** The arguments with which tar packs a file or a folder under another name. Both names may come from a compose file. */
-export const archiveArguments = (source: string, newName: string): readonly string[] => {
-  const pattern = basename(source).replaceAll(/[.*[\]^$\\,]/g, '\\$&')
-  const replacement = newName.replaceAll(/[&\\,]/g, '\\$&')
-  const rename = `flags=rh;s,^${pattern}\\(/\\|$\\),${replacement}\\1,`
-  // Without these, tar reads a name as an option, and replaces escapes such as `\056` in it.
-  const literally = ['--no-unquote', '-C', dirname(source), '--', basename(source)]
-  return ['-c', '--transform', rename, ...literally]
-}
-
-/** Copies a file or a folder into a container that does not run, with its owners and modes. */
-const copyInto = async (
-  container: Container,
-  { from, to }: Copy,
-  { readOnly }: ContainerSettings,
-): Promise<void> => {
-  const source = await realpath(from)
-  // If only volumes can be written to, a folder's content can be put there, but not the folder.
-  const isContent = readOnly === true && (await stat(source)).isDirectory()
-  const argv = isContent ? ['-C', source, '-c', '.'] : archiveArguments(source, basename(to))
-  const tar = execa('tar', argv, { buffer: false, reject: false })
-  await container.putArchive(tar.stdout, { path: isContent ? to : dirname(to) })
-  if ((await tar).failed) throw new EnvironmentError(`cannot read all of ${from}`)
-}
-
 export interface NodeRequest {
   readonly runId: string
   readonly peer: Peer
@@ -89,6 +51,7 @@ export interface NodeRequest {
   readonly labels: Labels
   readonly agent: Promise<Agent>
   readonly storage: Storage
+  readonly uploads: Uploads
 }
 
 export interface DockerNode {
@@ -112,6 +75,8 @@ export interface DockerNode {
   /** The image and labels of containers that help with this node. */
   readonly helperImage: string
   readonly labels: Labels
+  /** Absent if schism did not create the container. */
+  readonly uploads?: Uploads
 }
 
 /** The name of a node's container and of its volume. */
@@ -140,6 +105,7 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
     isSupervised: request.spec.isSupervised,
     helperImage: request.agentImage,
     labels: request.labels,
+    uploads: request.uploads,
   }
 }
 
@@ -198,7 +164,7 @@ const prepareNode = async (
 
 export type ContainerRequest = Pick<
   NodeRequest,
-  'runId' | 'peer' | 'spec' | 'image' | 'agentImage' | 'labels'
+  'runId' | 'peer' | 'spec' | 'image' | 'agentImage' | 'labels' | 'uploads'
 >
 
 /** Puts another container in the place of a node that does not run, with the same data and addresses. */
@@ -222,11 +188,12 @@ const createContainer = (
   engine: Engine,
   name: string,
   holder: string,
-  { runId, peer, spec, image, agentImage, labels }: ContainerRequest,
+  { runId, peer, spec, image, agentImage, labels, uploads }: ContainerRequest,
   volume: VolumeOptions | undefined,
 ): Promise<string> =>
   attempt(`create ${peer.name}`, async () => {
     const { dataFolder, settings = {} } = spec
+    const local = await uploads.provide(spec)
     const nodeLabels = { ...labels, [labelOf.member]: peer.name }
     const container = await engine.createContainer({
       name,
@@ -245,15 +212,14 @@ const createContainer = (
           ...(settings.volumes ?? []).map((shared) =>
             mountOf(containerName(runId, `volume-${shared.name}`), shared.to, labels, undefined),
           ),
-          ...bindsOf(settings),
+          ...local.mounts,
         ],
         // The engine's default may be a driver whose logs cannot be read.
         LogConfig: { Type: 'json-file', Config: keptLog },
       },
     })
     if (spec.files !== undefined) await putFiles(container, spec.files, spec.user)
-    if (settings.texts !== undefined) await putTexts(container, settings.texts)
-    for (const copy of settings.copies ?? []) await copyInto(container, copy, settings)
+    await local.copyInto(container)
     return container.id
   })
 

@@ -12,8 +12,9 @@ import { runCommand } from './channel.ts'
 import { inspectNode } from './containers.ts'
 import { attempt, type Engine } from './engine.ts'
 import type { Images } from './images.ts'
-import { createNode, type DockerNode, type NodeRequest } from './node.ts'
+import { containerName, createNode, type DockerNode, type NodeRequest } from './node.ts'
 import { quoteLogs } from './ready.ts'
+import { Uploads } from './uploads.ts'
 
 /** A host of the cluster, while its agent starts. */
 export interface StartingHost {
@@ -47,6 +48,7 @@ export const startNodes = (
   const known = [...own, ...parts.peers.filter(({ name }) => helpers.has(name))]
   const started = new Map<string, Promise<Created>>()
   const volumes = new Map<string, Engine>()
+  const uploadsTo = shareUploads(request, parts)
   parts.peers.forEach((peer, nth) => {
     const isHelper = helpers.has(peer.name)
     const start = async (): Promise<Created> => {
@@ -59,7 +61,16 @@ export const startNodes = (
       }
       // Disk faults do not affect helpers, so the agent needs no access to their data.
       const storage = isHelper ? 'plain' : parts.storage
-      const node = await create(engine, request, { ...parts, agent, storage, peer, spec, nth })
+      const uploads = uploadsTo(engine)
+      const node = await create(engine, request, {
+        ...parts,
+        agent,
+        storage,
+        uploads,
+        peer,
+        spec,
+        nth,
+      })
       if (nth >= own.length && !isHelper) return { node, spec }
       for (const after of spec.settings?.after ?? [])
         await awaitNode(after, await started.get(after.name)!, request.signal)
@@ -71,10 +82,26 @@ export const startNodes = (
   return [...started.values()].map(async (one) => (await one).node)
 }
 
+/** The nodes of one host mount the same upload of a file. */
+const shareUploads = ({ runId, progress }: ClusterRequest, { images, labels }: NodesRequest) => {
+  const request = {
+    name: containerName(runId, 'mounted.files'),
+    image: images.agent.name,
+    labels,
+    progress,
+  }
+  const known = new Map<Engine, Uploads>()
+  return (engine: Engine): Uploads => {
+    if (!known.has(engine)) known.set(engine, new Uploads(engine, request))
+    return known.get(engine)!
+  }
+}
+
 const create = async (
   engine: Engine,
   { runId, needs = {} }: ClusterRequest,
-  parts: NodesRequest & Pick<NodeRequest, 'agent' | 'peer' | 'spec'> & { readonly nth: number },
+  parts: NodesRequest &
+    Pick<NodeRequest, 'agent' | 'uploads' | 'peer' | 'spec'> & { readonly nth: number },
 ): Promise<DockerNode> => {
   const { peer, spec, nth, images, subnet, storage } = parts
   const image = images.of(peer)

@@ -33,11 +33,13 @@ export const nodeVersions = (
     of: (name) => running.get(name)!,
     change: async (name, version) => {
       const peer = { ...findNode(peers, name), version }
-      await replaceContainer(findNode(nodes, name), {
+      const node = findNode(nodes, name)
+      await replaceContainer(node, {
         ...{ runId, peer, spec: system.spec(peer, [...own, ...helperPeers], options) },
         image: images.ofVersion(version).id,
         agentImage: images.agent.name,
         labels: labelsOfRun(runId),
+        uploads: node.uploads!,
       })
       running.set(name, version)
     },

@@ -1,0 +1,80 @@
+/**
+ * Lists the local files that a container gets, with the modes and owners that a bind mount would show on this platform.
+ * Sockets, pipes and devices cannot be copied, so no container reaches a program of this machine through a mount.
+ */
+import { access, constants, lstat, readdir, realpath } from 'node:fs/promises'
+import { join } from 'node:path'
+import bytes from 'bytes'
+import { isResult } from '../../../results/store.ts'
+import { messageOf, UsageError } from '../../errors.ts'
+import { describeFile, type Entry } from './archive.ts'
+
+export interface LocalFiles {
+  /** The first is the file or folder itself, named `.`. The others are named `./PATH`. */
+  readonly entries: readonly Entry[]
+  readonly size: number
+  /** The sockets, pipes and devices in the folder. */
+  readonly leftOut: readonly string[]
+}
+
+export interface ListOptions {
+  readonly isWritable: boolean
+  /** Whether the engine has only a range of user ids. */
+  readonly isRootless: boolean
+  readonly platform?: NodeJS.Platform
+}
+
+/** Every run copies the files again. */
+const MAX_BYTES = 2 * 2 ** 30
+const MAX_ENTRIES = 200_000
+
+/** @throws UsageError if a file cannot be read, or if there are too many */
+export const listLocalFiles = async (from: string, options: ListOptions): Promise<LocalFiles> => {
+  const entries: Entry[] = []
+  const leftOut: string[] = []
+  let size = 0
+  const visit = async (path: string, name: string): Promise<void> => {
+    const found = await lstat(path)
+    const entry = await describeFile(path, name, found, options.platform)
+    if (entry === undefined) return void leftOut.push(path)
+    entries.push({ ...entry, header: { ...entry.header, ...rightsOf(entry, found, options) } })
+    size += entry.header.size ?? 0
+    if (size > MAX_BYTES || entries.length > MAX_ENTRIES)
+      throw new Error(
+        `expected at most ${bytes(MAX_BYTES)} and ${MAX_ENTRIES} files; mount less, or put the files into the image`,
+      )
+    if (found.isFile()) await access(path, constants.R_OK)
+    if (!found.isDirectory()) return
+    for (const inner of (await readdir(path)).toSorted())
+      if (!isResult(join(path, inner))) await visit(join(path, inner), `${name}/${inner}`)
+  }
+  try {
+    await visit(await realpath(from), '.')
+    if (entries.length === 0)
+      throw new Error('found a socket, pipe or device, expected a file or a folder')
+  } catch (error) {
+    throw new UsageError(`cannot copy ${from} into a container: ${messageOf(error)}`)
+  }
+  return { entries, size, leftOut }
+}
+
+/** The user nobody, and the last id of the range that a rootless engine usually has. */
+const NOBODY = 65_534
+
+const rightsOf = (
+  { header: { mode = 0, type } }: Entry,
+  { uid, gid }: { readonly uid: number; readonly gid: number },
+  { isWritable, isRootless, platform = process.platform }: ListOptions,
+) => {
+  if (platform !== 'linux') {
+    // There, every user of a container can read mounted files. MySQL ignores a file that everybody may write.
+    if (type === 'directory') return { mode: isWritable ? 0o777 : 0o755 }
+    return { mode: (mode & 0o100 ? 0o755 : 0o644) | (isWritable ? 0o020 : 0) }
+  }
+  if (!isRootless) return { uid, gid }
+  // The user of a rootless engine is root in its containers.
+  return {
+    uid: uid === process.getuid?.() ? 0 : NOBODY,
+    gid: gid === process.getgid?.() ? 0 : NOBODY,
+  }
+}

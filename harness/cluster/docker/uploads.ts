@@ -1,0 +1,203 @@
+/**
+ * Gives local files to the containers of a run through the engine's API. The engine may be on another machine, where the
+ * same path is missing or has other content, so it never gets a local path. What containers mount is uploaded once, into
+ * a volume of the run. They mount it from there, so single files, read-only mounts and read-only root file systems work.
+ */
+import { posix } from 'node:path'
+import bytes from 'bytes'
+import type { Container, MountSettings } from 'dockerode'
+import { UsageError } from '../../errors.ts'
+import type { ContainerSettings, Copy, NodeSpec, OwnedText } from '../../plugin/container.ts'
+import { settleAll } from '../../promises.ts'
+import { type Entry, packEntries } from './archive.ts'
+import { attempt, type Engine } from './engine.ts'
+import type { Labels } from './labels.ts'
+import { type LocalFiles, listLocalFiles } from './local-files.ts'
+
+export interface UploadsRequest {
+  /** Of the volume, and of the container through which it is filled. */
+  readonly name: string
+  readonly image: string
+  readonly labels: Labels
+  readonly progress: (line: string) => void
+}
+
+/** The local files of one container. */
+export interface ProvidedFiles {
+  readonly mounts: readonly MountSettings[]
+  /** Writes the other files, before the container's first start. */
+  copyInto(container: Container): Promise<void>
+}
+
+interface Store {
+  readonly container: Container
+  mountOf(name: string): Pick<MountSettings, 'Type' | 'Source' | 'VolumeOptions'>
+}
+
+const STORE_FOLDER = '/uploads'
+/** A larger upload takes long enough to be mentioned. */
+const LARGE_BYTES = 100 * 2 ** 20
+
+/** The uploads of one run to one engine. Creates nothing until a container needs a file. */
+export class Uploads {
+  private store: Promise<Store> | undefined
+  private isRootless: Promise<boolean> | undefined
+  private readonly listed = new Map<string, Promise<LocalFiles>>()
+  private readonly shared = new Map<string, Promise<MountSettings>>()
+  private count = 0
+
+  constructor(
+    private readonly engine: Engine,
+    private readonly request: UploadsRequest,
+  ) {}
+
+  /** @throws UsageError for a file that cannot be copied */
+  async provide({ settings = {}, dataFolder }: NodeSpec): Promise<ProvidedFiles> {
+    const { binds = [], copies = [], texts = [], volumes = [], readOnly } = settings
+    const own = await settleAll([
+      ...texts.map(async (text) => ({ to: text.to, entries: [entryOf(text)], isWritable: false })),
+      ...copies.map(async ({ from, to }) => ({
+        to,
+        ...(await this.list(from, true)),
+        isWritable: true,
+      })),
+    ])
+    // In a read-only container, the engine writes only to volumes. A folder is copied into one.
+    const mounted = own.filter(({ entries }) => readOnly && !isFolder(entries))
+    const mounts = await settleAll([
+      ...binds.map((bind) => this.share(bind)),
+      ...mounted.map(({ entries, to, isWritable }) => this.mount(entries, to, isWritable)),
+    ])
+    const mountPoints = [
+      ...mounts.map(({ Target }) => Target),
+      ...volumes.map(({ to }) => to),
+      ...(dataFolder === undefined ? [] : [dataFolder]),
+    ]
+    const copyInto = async (container: Container) => {
+      for (const { entries, to } of own.filter((one) => !mounted.includes(one)))
+        await copy(container, withoutCovered(entries, to, mountPoints), to, settings)
+    }
+    return { mounts, copyInto }
+  }
+
+  private async share({ from, to }: Copy): Promise<MountSettings> {
+    const mount =
+      this.shared.get(from) ??
+      this.list(from, false).then(({ entries }) => this.mount(entries, to, false))
+    this.shared.set(from, mount)
+    return { ...(await mount), Target: to }
+  }
+
+  private list(from: string, isWritable: boolean): Promise<LocalFiles> {
+    const list = async () => {
+      const { progress } = this.request
+      this.isRootless ??= isRootless(this.engine)
+      const files = await listLocalFiles(from, { isWritable, isRootless: await this.isRootless })
+      for (const path of files.leftOut)
+        progress(
+          `warning: containers do not get ${path}: a socket, pipe or device cannot be copied`,
+        )
+      if (files.size > LARGE_BYTES)
+        progress(`copying ${bytes(files.size)} of ${from} to the engine`)
+      return files
+    }
+    const key = JSON.stringify([from, isWritable])
+    if (!this.listed.has(key)) this.listed.set(key, list())
+    return this.listed.get(key)!
+  }
+
+  private async mount(
+    entries: readonly Entry[],
+    to: string,
+    isWritable: boolean,
+  ): Promise<MountSettings> {
+    const name = String(this.count++)
+    this.store ??= createStore(this.engine, this.request)
+    const { container, mountOf } = await this.store
+    await attempt(`upload the files for ${to}`, () => put(container, STORE_FOLDER, name, entries))
+    return { ...mountOf(name), Target: to, ReadOnly: !isWritable }
+  }
+}
+
+const entryOf = ({ to: _, text, ...rights }: OwnedText): Entry => ({
+  header: { name: '.', ...rights },
+  text,
+})
+
+const isFolder = ([first]: readonly Entry[]): boolean => first?.header.type === 'directory'
+
+/** A mount inside a copied folder hides that part of it, as `/app/node_modules` does in `/app`. */
+const withoutCovered = (entries: readonly Entry[], to: string, mountPoints: readonly string[]) => {
+  const inside = mountPoints.map((point) => `./${posix.relative(to, point)}/`)
+  return entries.filter(({ header }) => !inside.some((name) => `${header.name}/`.startsWith(name)))
+}
+
+const isRootless = async (engine: Engine): Promise<boolean> => {
+  const info = await attempt('ask the engine for its settings', () => engine.info())
+  return String(info.SecurityOptions).includes('name=rootless')
+}
+
+/** The first version of the API that mounts a part of a volume (Docker 26). */
+const SUBPATH_API = 45
+
+/** The container never starts. It stays, so that `docker volume prune` sees the volume in use. */
+const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): Promise<Store> =>
+  attempt('create a volume for mounted files', async () => {
+    await engine.createVolume({ Name: name, Driver: 'local', Labels: { ...labels } })
+    const [container, { Mountpoint }, { ApiVersion }] = await settleAll([
+      engine.createContainer({
+        name,
+        Image: image,
+        Cmd: ['true'],
+        Labels: { ...labels },
+        HostConfig: {
+          NetworkMode: 'none',
+          Mounts: [{ Type: 'volume', Source: name, Target: STORE_FOLDER }],
+        },
+      }),
+      engine.getVolume(name).inspect(),
+      engine.version(),
+    ] as const)
+    // Docker Desktop may rewrite the source of a bind mount, so that is only for engines that know no better way.
+    const mountOf: Store['mountOf'] = (part) =>
+      Number(ApiVersion.split('.')[1]) < SUBPATH_API
+        ? { Type: 'bind', Source: `${Mountpoint}/${part}` }
+        : { Type: 'volume', Source: name, VolumeOptions: subpathOptions(part) }
+    return { container, mountOf }
+  })
+
+const subpathOptions = (Subpath: string) =>
+  ({ NoCopy: true, Subpath }) as NonNullable<MountSettings['VolumeOptions']>
+
+/** Unpacks a file or a folder as `name` in a folder that exists. */
+const put = (container: Container, folder: string, name: string, entries: readonly Entry[]) => {
+  const renamed = entries.map(({ header, ...content }) => ({
+    header: { ...header, name: `${name}${header.name.slice(1)}` },
+    ...content,
+  }))
+  // Podman would give the files to the container's user.
+  return container.putArchive(packEntries(renamed), { path: folder, copyUIDGID: false })
+}
+
+/** Unpacks as deep as possible, because Podman writes to a volume only if the request names a path in it. */
+const copy = async (
+  container: Container,
+  entries: readonly Entry[],
+  to: string,
+  { readOnly }: ContainerSettings,
+): Promise<void> => {
+  if (!posix.isAbsolute(to))
+    throw new UsageError(`cannot copy files to ${to}: expected an absolute path`)
+  const putBelow = async (folder: string, some: readonly Entry[]): Promise<void> => {
+    const name = posix.relative(folder, to) || '.'
+    const isPut = await attempt(
+      `copy files to ${to}`,
+      () => put(container, folder, name, some).then(() => true),
+      folder === '/' ? [] : [404],
+    )
+    if (!isPut) await putBelow(posix.dirname(folder), some)
+  }
+  // Docker ignores the mode and the owner of the folder in which it unpacks.
+  if (isFolder(entries) && !readOnly) await putBelow(posix.dirname(to), entries.slice(0, 1))
+  await putBelow(isFolder(entries) ? to : posix.dirname(to), entries)
+}
