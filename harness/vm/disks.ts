@@ -1,7 +1,10 @@
 /** Turns container images into read-only disks of the machine. A container does the work, so it needs no privileges. */
 import { randomUUID } from 'node:crypto'
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, createWriteStream, readFileSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import type { Container } from 'dockerode'
+import { extract } from 'tar-stream'
 import type { PreparedImage } from '../cluster/docker/build.ts'
 import { attempt, type Engine } from '../cluster/docker/engine.ts'
 import { labelOf, labelsOfRun } from '../cluster/docker/labels.ts'
@@ -33,12 +36,17 @@ export interface Disk {
 
 const readOwn = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8')
 
-/** The file stays the user's, and the container can write it even if its root is another user of the host (rootless Docker). */
-const mountEmptyFile = (folder: string, file: string) => {
-  const path = join(folder, file)
-  writeFileSync(path, '')
-  chmodSync(path, 0o666)
-  return { Type: 'bind', Source: path, Target: `/out/${file}` } as const
+/** Disks of the same size can replace each other in a booted machine, so they are sparse files of a multiple of this. */
+const DISK_UNIT_BYTES = 4 * 2 ** 30
+
+/** Fetches a result through the API, because the engine may be on another machine. */
+const fetchResult = async (maker: Container, file: string, folder: string, signal: AbortSignal) => {
+  const archive = extract()
+  const save = async () => {
+    for await (const entry of archive) await pipeline(entry, createWriteStream(join(folder, file)))
+  }
+  const sent = await maker.getArchive({ path: `/out/${file}`, abortSignal: signal })
+  await Promise.all([pipeline(sent, archive as unknown as NodeJS.WritableStream), save()])
 }
 
 /** @param machine the machine's own image @throws EnvironmentError */
@@ -67,7 +75,6 @@ export const ensureDisk = async (
       const maker = await engine.createContainer({
         ...{ ...common, Image: machine.id, Cmd: ['sh', '-c', script], Env: variables },
         HostConfig: {
-          Mounts: results.map((file) => mountEmptyFile(into, file)),
           // The engine's init program would become a part of the machine's disk.
           Init: false,
           LogConfig: { Type: 'json-file', Config: {} },
@@ -79,10 +86,14 @@ export const ensureDisk = async (
         await maker.putArchive(await source.export(), { path: '/mnt', abortSignal })
       }
       await maker.start()
-      if ((await maker.wait({ abortSignal })).StatusCode === 0) return
-      const said = joinFrames(await maker.logs({ stdout: true, stderr: true, tail: 3 }))
-      throw new EnvironmentError(`cannot make a disk of ${image.name}: ${messageOf(said)}`)
+      if ((await maker.wait({ abortSignal })).StatusCode !== 0) {
+        const said = joinFrames(await maker.logs({ stdout: true, stderr: true, tail: 3 }))
+        throw new EnvironmentError(`cannot make a disk of ${image.name}: ${messageOf(said)}`)
+      }
+      for (const file of results) await fetchResult(maker, file, into, abortSignal)
     }).finally(() => removeLabelled(engine, (labels) => labels[labelOf.run] === runId))
+    const disk = join(into, 'disk')
+    truncateSync(disk, Math.ceil(statSync(disk).size / DISK_UNIT_BYTES) * DISK_UNIT_BYTES)
   })
   return { folder, digest: readFileSync(join(folder, 'digest'), 'utf8').trim() }
 }

@@ -4,6 +4,7 @@
 set -eu
 export LC_ALL=C
 time=1700000000
+mkdir -p /out
 
 make_boot_files() {
   version=$(ls usr/lib/modules)
@@ -51,5 +52,3 @@ if [ "$KIND" = image ]; then find . ! -name '*.py' -exec touch -h -d "@$time" {}
 
 mkfs.erofs --quiet -T "$time" "$@" -U 00000000-0000-0000-0000-000000000001 -E noinline_data /out/disk "$PWD"
 ls /out/* | grep -v digest | xargs cat | b2sum -l 64 | cut -c 1-16 >/out/digest
-# A sparse file. Disks of the same size can replace each other in a booted machine.
-truncate -s %4G /out/disk
