@@ -5,9 +5,8 @@
 import { chmod, mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { EnvironmentError } from '../../errors.ts'
+import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { DebianRelease } from '../../plugin/container.ts'
-import { succeeds } from '../../promises.ts'
 import {
   debianSources,
   downloadSettings,
@@ -19,7 +18,7 @@ import {
 } from './apt-sources.ts'
 import { baseImageOf } from './dockerfile.ts'
 import { attempt, type Engine } from './engine.ts'
-import { findDebianImage, NOT_PINNED } from './pins.ts'
+import { findDebianImage, NOT_PINNED, nameDebianImage } from './pins.ts'
 import { finished, pullImage } from './pull.ts'
 import { withTempFolder } from './temp-folder.ts'
 
@@ -36,13 +35,14 @@ export const ensureBaseImage = async (
   const [repo, tag] = name.split(':') as [string, string]
   const published = findDebianImage(release)
   progress(`base image: pulling ${published}${published.includes('@') ? '' : ` ${NOT_PINNED}`}`)
-  const isPulled = await succeeds(pullImage(engine, published, signal))
+  const failure = await pullImage(engine, published, signal).then(() => undefined, messageOf)
   signal.throwIfAborted()
-  if (isPulled)
+  if (failure === undefined)
     await attempt(`tag ${published}`, () => engine.getImage(published).tag({ repo, tag }))
   else {
-    progress('base image: no registry answers, making it from Debian packages (about 45 s)')
-    await bootstrap(engine, release, { repo, tag }, signal)
+    const sources = await findSources(release, failure)
+    progress('base image: no registry provides it, making it from Debian packages (about 45 s)')
+    await bootstrap(engine, { release, sources }, { repo, tag }, signal)
   }
   const id = await imageId(engine, name)
   if (id === undefined) throw new EnvironmentError(`${name} was made but is not there`)
@@ -53,15 +53,39 @@ export const ensureBaseImage = async (
 export const imageId = async (engine: Engine, name: string): Promise<string | undefined> =>
   (await attempt(`inspect image ${name}`, () => engine.getImage(name).inspect(), [404]))?.Id
 
+/** The apt sources from which this machine can make the base image. @throws EnvironmentError with the advice that fits it */
+const findSources = async (release: DebianRelease, failure: string): Promise<readonly string[]> => {
+  const refuse = (...steps: readonly string[]): never => {
+    const own =
+      steps.length === 0 ? '' : `; or ${steps.join(', ')}, and schism makes it from Debian packages`
+    throw new EnvironmentError(
+      `no base image: ${failure}. Let the engine reach a registry or a mirror of one; ` +
+        `or "docker load" ${nameDebianImage(release)} and tag it as ${baseImageOf(release)}${own}`,
+    )
+  }
+  if (process.platform !== 'linux') refuse()
+  const printed = await execa('apt-get', printLists, { reject: false })
+  if (printed.code === 'ENOENT') refuse()
+  const sources = sourcesOf(release, debianSources(String(printed.stdout ?? '')))
+  const isRoot = process.getuid?.() === 0
+  // It is in /usr/sbin, which only root has in PATH.
+  const isInstalled =
+    !isRoot || !(await execa('debootstrap', ['--version'], { reject: false })).failed
+  const steps = [
+    ...(mirrorOf(release, sources) === undefined ? ['add a Debian mirror to the apt sources'] : []),
+    ...(isInstalled ? [] : ['run apt-get install debootstrap']),
+    ...(isRoot ? [] : ['run once as root with debootstrap installed']),
+  ]
+  return steps.length === 0 ? sources : refuse(...steps)
+}
+
 const bootstrap = (
   engine: Engine,
-  release: DebianRelease,
+  { release, sources }: { readonly release: DebianRelease; readonly sources: readonly string[] },
   name: { readonly repo: string; readonly tag: string },
   signal: AbortSignal,
 ) =>
   withTempFolder(async (folder) => {
-    const printed = await execa('apt-get', printLists, { reject: false })
-    const sources = sourcesOf(release, debianSources(String(printed.stdout ?? '')))
     await debootstrap(folder, release, sources, signal)
     // Only the owner may enter a temporary folder; the root of an image must be open to every user.
     await chmod(folder, 0o755)
@@ -80,15 +104,7 @@ const debootstrap = async (
   sources: readonly string[],
   signal: AbortSignal,
 ): Promise<void> => {
-  const advice = `or give the engine access to a registry, or an image named ${baseImageOf(release)}`
-  const refusal = 'cannot make the base image: no registry answers and'
-  const mirror = mirrorOf(release, sources)
-  if (mirror === undefined)
-    throw new EnvironmentError(
-      `${refusal} the apt sources name no Debian ${release} mirror; add one, ${advice}`,
-    )
-  if (process.getuid?.() !== 0)
-    throw new EnvironmentError(`${refusal} debootstrap needs root; run once as root, ${advice}`)
+  const mirror = mirrorOf(release, sources)!
   const argv = ['--variant=minbase', `--keyring=${keyring}`, release, folder, mirror]
   const result = await execa('debootstrap', argv, {
     reject: false,
@@ -98,10 +114,6 @@ const debootstrap = async (
     forceKillAfterDelay: 5000,
   })
   signal.throwIfAborted()
-  if (result.code === 'ENOENT')
-    throw new EnvironmentError(
-      `${refusal} debootstrap is not installed; run apt-get install debootstrap, ${advice}`,
-    )
   if (result.failed) {
     const lines = String(result.all).trim().split('\n').slice(-5).join('; ')
     throw new EnvironmentError(`cannot make the base image: debootstrap failed: ${lines}`)

@@ -1,14 +1,29 @@
-/** Builds images from packages of conda-forge, which keeps the old versions of many servers. */
-import { mkdir, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import { execa } from 'execa'
-import { EnvironmentError, UsageError } from '../../errors.ts'
+/**
+ * Builds images from packages of conda-forge, which keeps the old versions of many servers. This machine only downloads
+ * files. micromamba, itself a package of conda-forge, installs them during the build, on the engine's processor.
+ */
+import { createHash } from 'node:crypto'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join, posix } from 'node:path'
+import { rootCertificates } from 'node:tls'
+import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
+import { settleAll } from '../../promises.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
-import type { Engine } from './engine.ts'
+import { packContext } from './context.ts'
+import { attempt, type Engine } from './engine.ts'
+import { labelOf } from './labels.ts'
 import { withTempFolder } from './temp-folder.ts'
 
 const FOLDER = '/opt/conda'
 const CHANNEL = 'https://conda.anaconda.org/conda-forge'
+
+/** By the architecture of the base image. The engine unpacks this format itself. */
+const installers: Readonly<Record<string, string>> = {
+  amd64:
+    'linux-64/micromamba-2.9.0-0.tar.bz2#8761c382127e6363bd9e0a2451aa3ef90d071a79133f736e2f759a3bf13040dd',
+  arm64:
+    'linux-aarch64/micromamba-2.9.0-0.tar.bz2#e705ffeed90ce0659eb546e4b1e1028c9eaf0bc9cc854867b19ac5ce0ba5852f',
+}
 
 export interface CondaPackages {
   readonly packages: readonly string[]
@@ -17,55 +32,104 @@ export interface CondaPackages {
 }
 
 /** The text that an image of these packages follows from, besides its base image. */
-export const condaDockerfile = (base: string, { packages, files = [] }: CondaPackages): string => {
+export const condaRecipe = (base: string, { packages, files = [] }: CondaPackages): string => {
   const odd = packages.find((name) => !/^[a-z0-9][\w.-]*(=[\w.*]+)*$/.test(name))
   if (packages.length === 0 || odd !== undefined)
     throw new UsageError(`image.conda: ${odd ?? 'an empty list'} is no package of conda-forge`)
   return `FROM ${base}\n# ${[...packages.toSorted(), ...files].join(' ')}\nCOPY conda ${FOLDER}\nENV PATH=${FOLDER}/bin:$PATH\n`
 }
 
-/** micromamba installs exactly the files of such a list, and refuses one with another digest. */
-const writeFileList = async (files: readonly string[], folder: string): Promise<string> => {
-  const path = join(folder, 'files.txt')
-  await writeFile(path, ['@EXPLICIT', ...files.map((file) => `${CHANNEL}/${file}`), ''].join('\n'))
-  return path
-}
-
-/** Installs the packages with this machine's micromamba and copies them into an image. @throws EnvironmentError */
+/** Needs no network in the engine if the packages are pinned. @throws EnvironmentError */
 export const buildFromConda = (
   engine: Engine,
   { packages, files }: CondaPackages,
-  dockerfile: string,
+  base: string,
   options: Omit<BuildOptions, 'args' | 'dockerfile'>,
 ): Promise<PreparedImage> =>
   withTempFolder(async (folder) => {
-    const context = join(folder, 'context')
-    await mkdir(context)
-    await writeFile(join(context, 'Dockerfile'), dockerfile)
-    const places = ['--root-prefix', join(folder, 'root'), '--prefix', join(context, 'conda')]
-    const argv = ['create', '--yes', '--no-rc', '--channel', 'conda-forge', ...places]
-    const wanted = files === undefined ? packages : ['--file', await writeFileList(files, folder)]
-    const { code, failed, all } = await execa(
-      'micromamba',
-      // Files name the folder that they will have in the image.
-      [...argv, '--relocate-prefix', FOLDER, ...wanted],
-      { reject: false, all: true, cancelSignal: options.signal },
+    const installer = await findInstaller(engine, base)
+    await settleAll(
+      [installer, ...(files ?? [])].map((file) =>
+        downloadPinned(`${CHANNEL}/${file}`, folder, options.signal),
+      ),
     )
-    options.signal.throwIfAborted()
-    if (code === 'ENOENT')
-      throw new EnvironmentError(
-        `${packages.join(', ')}: comes from conda-forge, which needs the program micromamba, and it is not installed`,
-      )
-    if (failed) {
-      const [, why = String(all)] = /^error\s+(?:libmamba )?(.*)/ms.exec(String(all)) ?? []
-      throw new EnvironmentError(
-        `${packages.join(', ')}: micromamba failed: ${why
-          .trim()
-          .split(/\s*\n\s*/)
-          .slice(0, 5)
-          .join('; ')}`,
-      )
-    }
-    const tar = execa('tar', ['-C', context, '-c', '.'], { buffer: false })
-    return buildImage(engine, tar.stdout, { ...options, args: {} })
+    const [wanted, more] =
+      files === undefined
+        ? [
+            ['--ssl-verify', '/downloads/trusted.pem', '--channel', 'conda-forge', ...packages],
+            { 'trusted.pem': await listTrustedCertificates() },
+          ]
+        : [['--offline', '--file', '/downloads/files.txt'], { 'files.txt': listFiles(files) }]
+    const create = [
+      'create',
+      '--yes',
+      '--quiet',
+      '--no-rc',
+      '--root-prefix',
+      '/tmp/conda',
+      '--prefix',
+      FOLDER,
+    ]
+    const Dockerfile = [
+      `FROM ${base} AS install`,
+      // With this label, `schism clean` removes what this stage leaves.
+      `LABEL ${labelOf.image}=${options.name}`,
+      `ADD ${nameOf(installer)} /installer/`,
+      'COPY . /downloads',
+      `RUN set -f && /installer/bin/micromamba ${[...create, ...wanted].join(' ')} && rm -r /tmp/conda`,
+      `FROM ${base}`,
+      `COPY --from=install ${FOLDER} ${FOLDER}`,
+      `ENV PATH=${FOLDER}/bin:$PATH`,
+    ].join('\n')
+    const context = packContext(folder, {
+      dockerfile: 'Dockerfile',
+      files: { ...more, Dockerfile },
+    })
+    return buildImage(engine, context, { ...options, args: {} })
   })
+
+const findInstaller = async (engine: Engine, base: string): Promise<string> => {
+  const { Architecture } = await attempt(`inspect ${base}`, () => engine.getImage(base).inspect())
+  const installer = installers[Architecture]
+  if (installer !== undefined) return installer
+  throw new EnvironmentError(
+    `packages of conda-forge need an engine on ${Object.keys(installers).join(' or ')}, found ${Architecture}`,
+  )
+}
+
+const nameOf = (file: string): string => posix.basename(file.split('#')[0]!)
+
+/** micromamba installs exactly the files of such a list. */
+const listFiles = (files: readonly string[]): string =>
+  ['@EXPLICIT', ...files.map((file) => `file:///downloads/${nameOf(file)}`), ''].join('\n')
+
+/** The base image has no certificates. The build trusts those that Node trusts, a company's own included. */
+const listTrustedCertificates = async (): Promise<string> => {
+  const own = await readFile(process.env.NODE_EXTRA_CA_CERTS ?? '', 'utf8').catch(() => '')
+  return [...rootCertificates, own].join('\n')
+}
+
+/** @param pinned `URL#SHA256` @throws EnvironmentError, also for another digest */
+export const downloadPinned = async (
+  pinned: string,
+  folder: string,
+  signal: AbortSignal,
+): Promise<void> => {
+  const [url = '', digest] = pinned.split('#')
+  // Loaded on demand, because it is large. Node's own fetch ignores HTTPS_PROXY.
+  const { EnvHttpProxyAgent, fetch } = await import('undici')
+  const dispatcher = new EnvHttpProxyAgent()
+  try {
+    const response = await fetch(url, { dispatcher, signal })
+    if (!response.ok) throw new Error(`status ${response.status}`)
+    const content = Buffer.from(await response.arrayBuffer())
+    const found = createHash('sha256').update(content).digest('hex')
+    if (found !== digest) throw new Error(`it has the digest ${found}, expected ${digest}`)
+    await writeFile(join(folder, nameOf(url)), content)
+  } catch (error) {
+    signal.throwIfAborted()
+    throw new EnvironmentError(`cannot download ${url}: ${messageOf(Object(error).cause ?? error)}`)
+  } finally {
+    await dispatcher.destroy()
+  }
+}

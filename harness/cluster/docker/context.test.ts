@@ -17,7 +17,7 @@ const write = (path: string, text = path): void => {
 
 const sent = async (files: Readonly<Record<string, string>> = {}) => {
   const unpack = extract()
-  packContext(folder, { dockerfile: 'Dockerfile', files }).pipe(unpack)
+  packContext(folder, { dockerfile: 'Dockerfile', files }).pipe(unpack as never)
   const found: Record<string, string> = {}
   for await (const entry of unpack) {
     const chunks: Buffer[] = []

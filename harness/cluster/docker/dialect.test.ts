@@ -25,6 +25,12 @@ USER x`)
     ])
   })
 
+  test('finds the syntax line in a file with the line ends of Windows', () => {
+    expect(withoutSyntaxLine('# escape=`\r\n# syntax=a\r\nFROM a\r\n')).toBe(
+      '# escape=`\r\nFROM a\r\n',
+    )
+  })
+
   test('copies documents as files, and knows no --link', () => {
     const { text, files } = translateDockerfile(
       'COPY --link --chmod=644 <<one.txt <<"two.txt" /to/\n1\none.txt\n$2\ntwo.txt\nADD --link a b',

@@ -15,7 +15,7 @@ const FOLDER = '.schism-here'
 
 /** Removes the line `# syntax=…`, which names a parser to be pulled. */
 export const withoutSyntaxLine = (text: string): string =>
-  text.replace(/^((?:\s*#\s*\w+\s*=.*\n)*?)\s*#\s*syntax\s*=.*\n/i, '$1')
+  text.replace(/^((?:\s*#\s*\w+\s*=.*\r?\n)*?)\s*#\s*syntax\s*=.*\r?\n/i, '$1')
 
 interface HereDocument {
   readonly name: string

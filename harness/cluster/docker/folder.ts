@@ -4,8 +4,8 @@
  * syntax translated for it, and the named one last.
  */
 import { readFile } from 'node:fs/promises'
-import { isAbsolute, relative, resolve } from 'node:path'
-import type { Pack } from 'tar-stream'
+import { hostname } from 'node:os'
+import { isAbsolute, relative, resolve, sep } from 'node:path'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { ImageBuild } from '../../plugin/container.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
@@ -23,14 +23,13 @@ export const buildFolder = async (
   build: ImageBuild,
   naming: { readonly name: string; readonly signal: AbortSignal },
 ): Promise<PreparedImage> => {
-  if (build.secrets === undefined) return buildIn(engine, build, naming)
   // Loaded on demand: gRPC is slow to start.
-  const { offerSecrets } = await import('./secrets.ts')
-  const session = await offerSecrets(engine, build.secrets)
+  const { openSession } = await import('./session.ts')
+  const session = await openSession(engine, build.secrets)
   try {
-    return await buildIn(engine, build, { ...naming, session: session.id })
+    return await buildIn(engine, build, { ...naming, session: session?.id })
   } finally {
-    session.close()
+    session?.close()
   }
 }
 
@@ -41,15 +40,15 @@ const buildIn = async (
 ): Promise<PreparedImage> => {
   const path = relative(folder, resolve(folder, dockerfile))
   const isInside = text === undefined && !path.startsWith('..') && !isAbsolute(path)
-  const place = isInside ? path : OWN_DOCKERFILE
+  const place = isInside ? path.replaceAll(sep, '/') : OWN_DOCKERFILE
   const written = text ?? (await readFile(resolve(folder, dockerfile), 'utf8'))
   const attempt = (content: string, more: Readonly<Record<string, string>> = {}) =>
     buildImage(
       engine,
-      asStream(packContext(folder, { dockerfile: place, files: { ...more, [place]: content } })),
+      packContext(folder, { dockerfile: place, files: { ...more, [place]: content } }),
       {
         ...{ ...naming, args, target, hosts, dockerfile: place, buildKit: true },
-        labels: { [labelOf.folder]: folder },
+        labels: { [labelOf.folder]: folder, [labelOf.host]: hostname() },
       },
     )
   const plain = withoutSyntaxLine(written)
@@ -78,6 +77,3 @@ const unlessSyntax =
     if (error instanceof EnvironmentError && !isSyntax) throw error
     return next()
   }
-
-export const asStream = (archive: Pack): NodeJS.ReadableStream =>
-  archive as unknown as NodeJS.ReadableStream

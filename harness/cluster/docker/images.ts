@@ -3,19 +3,19 @@
  * image, references are pulled, and folders are built. Two processes that build the same image at the same time both do
  * the work and end with the same tag.
  */
-import { pack } from 'tar-stream'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Image, ImageBuild } from '../../plugin/container.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
 import { imageFor, readByNode, readVersions } from '../versions.ts'
 import { usualRelease } from './apt-sources.ts'
+import { packEntries } from './archive.ts'
 import { ensureBaseImage, imageId } from './base-image.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
-import { buildFromConda, condaDockerfile } from './conda.ts'
+import { buildFromConda, condaRecipe } from './conda.ts'
 import { agentPackages, baseImage, imageTag, renderDockerfile } from './dockerfile.ts'
 import type { Engine } from './engine.ts'
-import { asStream, buildFolder } from './folder.ts'
+import { buildFolder } from './folder.ts'
 import { labelOf } from './labels.ts'
 import { buildFromNpm, npmDockerfile } from './npm.ts'
 import { findCondaFiles, NOT_PINNED, readPins } from './pins.ts'
@@ -119,10 +119,8 @@ const installPackages = (
   { progress, signal }: BuildRequest,
 ): Promise<PreparedImage> => {
   progress(`image ${options.name}: building with ${image.packages.join(', ')}`)
-  const context = pack()
-  context.entry({ name: 'Dockerfile' }, renderDockerfile(image))
-  context.finalize()
-  return buildImage(engine, asStream(context), { ...options, args: {}, signal })
+  const context = packEntries([{ header: { name: 'Dockerfile' }, text: renderDockerfile(image) }])
+  return buildImage(engine, context, { ...options, args: {}, signal })
 }
 
 /** An image of sid does not depend on the base image of the day, and is saved: its packages leave the mirror. */
@@ -160,7 +158,7 @@ const ensureDownloaded = async (
       ? (await ensureBuilt(engine, label, { packages: image.debian }, request)).name
       : baseImage
   const download = 'npm' in image ? describeNpm(from, image.npm) : describeConda(from, image.conda)
-  const name = imageTag(label, download.dockerfile, baseId)
+  const name = imageTag(label, download.recipe, baseId)
   const known = await imageId(engine, name)
   if (known !== undefined) return { name, id: known }
   progress(
@@ -172,8 +170,8 @@ const ensureDownloaded = async (
 interface Download {
   readonly source: string
   readonly isPinned: boolean
-  /** Contains the digests, so that an image from before a pin is not used. */
-  readonly dockerfile: string
+  /** Decides the tag. Contains the digests, so that an image from before a pin is not used. */
+  readonly recipe: string
   build(engine: Engine, options: Omit<BuildOptions, 'args' | 'dockerfile'>): Promise<PreparedImage>
 }
 
@@ -183,19 +181,18 @@ const describeNpm = (base: string, name: string): Download => {
   return {
     source: `${name} from npm`,
     isPinned: npm.digest !== undefined,
-    dockerfile,
+    recipe: dockerfile,
     build: (engine, options) => buildFromNpm(engine, npm, dockerfile, options),
   }
 }
 
 const describeConda = (base: string, packages: readonly string[]): Download => {
   const conda = { packages, files: findCondaFiles(packages) }
-  const dockerfile = condaDockerfile(base, conda)
   return {
     source: `${packages.join(', ')} from conda-forge`,
     isPinned: conda.files !== undefined,
-    dockerfile,
-    build: (engine, options) => buildFromConda(engine, conda, dockerfile, options),
+    recipe: condaRecipe(base, conda),
+    build: (engine, options) => buildFromConda(engine, conda, base, options),
   }
 }
 

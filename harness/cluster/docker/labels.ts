@@ -25,7 +25,7 @@ export const labelOf = {
   image: 'schism.image',
   /** The id of the base image that it was built on. */
   base: 'schism.base',
-  /** The folder that it was built from. */
+  /** The folder that it was built from, on the machine in `host`. */
   folder: 'schism.folder',
 } as const
 

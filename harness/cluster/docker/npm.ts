@@ -1,10 +1,12 @@
 /** Builds images from npm packages that contain a server, for versions that neither Debian nor conda-forge offers. */
 import { createHash } from 'node:crypto'
-import { readdir, readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { existsSync } from 'node:fs'
+import { readdir, readFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { EnvironmentError, UsageError } from '../../errors.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
+import { packContext } from './context.ts'
 import type { Engine } from './engine.ts'
 import { withTempFolder } from './temp-folder.ts'
 
@@ -22,20 +24,31 @@ export const npmDockerfile = (base: string, { name, digest = '' }: NpmPackage): 
   return `FROM ${base}\n# ${name} ${digest}\nADD *.tgz /opt/\nRUN chmod -R a+rX /opt && find /opt/package -name lib -exec ldconfig -n {} +\n`
 }
 
+/** The npm that came with this Node, which need not be in PATH. It knows the user's registry, proxy and token. */
+const findNpm = (): readonly [string, ...string[]] => {
+  const script = ['../lib/node_modules', 'node_modules']
+    .map((folder) => join(dirname(process.execPath), folder, 'npm/bin/npm-cli.js'))
+    .find((path) => existsSync(path))
+  return script === undefined ? ['npm'] : [process.execPath, script]
+}
+
 /** Downloads the package with this machine's npm, and runs none of its scripts. @throws EnvironmentError, also for another digest */
 export const downloadFromNpm = async (
   { name, digest }: NpmPackage,
   folder: string,
   signal: AbortSignal,
 ): Promise<void> => {
-  const { failed, stderr } = await execa(
-    'npm',
-    ['pack', '--ignore-scripts', '--loglevel=error', name],
+  const [program, ...script] = findNpm()
+  const { failed, stderr, shortMessage } = await execa(
+    program,
+    [...script, 'pack', '--ignore-scripts', '--loglevel=error', name],
     { cwd: folder, reject: false, cancelSignal: signal },
   )
   signal.throwIfAborted()
   if (failed)
-    throw new EnvironmentError(`${name}: npm pack failed: ${stderr.split('\n', 2).join('; ')}`)
+    throw new EnvironmentError(
+      `${name}: npm pack failed: ${(stderr || String(shortMessage)).split('\n', 2).join('; ')}`,
+    )
   if (digest === undefined) return
   for (const file of await readdir(folder)) {
     const content = await readFile(join(folder, file))
@@ -55,7 +68,9 @@ export const buildFromNpm = (
 ): Promise<PreparedImage> =>
   withTempFolder(async (folder) => {
     await downloadFromNpm(npm, folder, options.signal)
-    await writeFile(join(folder, 'Dockerfile'), dockerfile)
-    const tar = execa('tar', ['-C', folder, '-c', '.'], { buffer: false })
-    return buildImage(engine, tar.stdout, { ...options, args: {} })
+    const context = packContext(folder, {
+      dockerfile: 'Dockerfile',
+      files: { Dockerfile: dockerfile },
+    })
+    return buildImage(engine, context, { ...options, args: {} })
   })

@@ -1,8 +1,12 @@
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { loadCatalog } from '../../catalog.ts'
+import { downloadPinned } from './conda.ts'
 import { downloadFromNpm } from './npm.ts'
 import { findCondaFiles, findDebianImage, readPins } from './pins.ts'
 import { withTempFolder } from './temp-folder.ts'
@@ -46,4 +50,18 @@ test('an npm package with another digest is refused', () =>
     )
     const packed = readFileSync(join(into, readdirSync(into)[0]!))
     await download(`sha512-${createHash('sha512').update(packed).digest('base64')}`)
+  }))
+
+test('a conda package with another digest is refused', () =>
+  withTempFolder(async (folder) => {
+    const server = createServer((_, response) => response.end('package')).listen(0, '127.0.0.1')
+    onTestFinished(() => void server.close())
+    await once(server, 'listening')
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/noarch/a.conda`
+    const download = (digest: string) =>
+      downloadPinned(`${url}#${digest}`, folder, new AbortController().signal)
+    await expect(download('other')).rejects.toThrow(/has the digest \w{64}, expected other$/)
+    expect(readdirSync(folder)).toEqual([])
+    await download(createHash('sha256').update('package').digest('hex'))
+    expect(readdirSync(folder)).toEqual(['a.conda'])
   }))

@@ -1,6 +1,7 @@
 /**
  * Pulls images. The time-out is on silence, so that a slow registry succeeds and an unreachable one costs no minutes.
  */
+import { findCredentials, registryOf } from './credentials.ts'
 import { attempt, type Engine } from './engine.ts'
 
 const silenceMs = 10_000
@@ -11,6 +12,7 @@ export const pullImage = async (
   reference: string,
   signal: AbortSignal,
 ): Promise<void> => {
+  const authconfig = await findCredentials(engine, registryOf(reference))
   const silence = new AbortController()
   const giveUp = () => silence.abort(new Error(`no registry answered within ${silenceMs / 1000} s`))
   let timer = setTimeout(giveUp, silenceMs)
@@ -24,7 +26,7 @@ export const pullImage = async (
     abortSignal.addEventListener('abort', () => reject(abortSignal.reason))
   })
   const pulled = (async () => {
-    await finished(engine, await engine.pull(reference, { abortSignal }), alive)
+    await finished(engine, await engine.pull(reference, { abortSignal, authconfig }), alive)
   })()
   pulled.catch(() => {})
   try {

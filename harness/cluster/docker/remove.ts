@@ -3,6 +3,7 @@
  * Things that are already gone, or being removed by another process, count as removed.
  */
 import { existsSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { milliseconds, realClock, sleep, withDeadline } from '../../clock.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import { debianReleases } from '../../plugin/container.ts'
@@ -174,11 +175,13 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
   )
   const isOld = ({ RepoTags, Labels }: (typeof found)[number]): boolean => {
     const { [labelOf.base]: builtOn, [labelOf.folder]: folder } = Labels ?? {}
+    // Another machine that uses this engine has other folders.
+    const isOwn = (Labels?.[labelOf.host] ?? hostname()) === hostname()
     const isNamed = (RepoTags ?? []).some((tag) => tag !== '<none>:<none>')
     return (
       !isNamed ||
       (builtOn !== undefined && baseIds.some(Boolean) && !baseIds.includes(builtOn)) ||
-      (folder !== undefined && !existsSync(folder))
+      (folder !== undefined && isOwn && !existsSync(folder))
     )
   }
   const removed = await Promise.all(

@@ -1,11 +1,10 @@
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pack } from 'tar-stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { packEntries } from './archive.ts'
 import { imageId } from './base-image.ts'
 import { openEngine } from './engine.ts'
-import { asStream } from './folder.ts'
 import { finished } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
@@ -13,11 +12,9 @@ test('a saved image comes back after the engine has lost it', async () => {
   vi.stubEnv('XDG_CACHE_HOME', mkdtempSync(join(tmpdir(), 'schism-cache-')))
   onTestFinished(() => void vi.unstubAllEnvs())
   const engine = openEngine()
-  const content = pack()
-  content.entry({ name: 'version' }, '1')
-  content.finalize()
+  const content = packEntries([{ header: { name: 'version' }, text: '1' }])
   const [repo, tag] = ['schism/saved', String(process.pid)]
-  await finished(engine, await engine.importImage(asStream(content), { repo, tag }))
+  await finished(engine, await engine.importImage(content, { repo, tag }))
   const name = `${repo}:${tag}`
   const id = await imageId(engine, name)
   await saveImage(engine, name)

@@ -1,10 +1,12 @@
 /**
- * Serves the secrets of a build (`RUN --mount=type=secret`). They are not sent with the build: BuildKit asks for each
- * one that a step mounts, by gRPC over a connection that is opened before.
+ * Serves the secrets of a build (`RUN --mount=type=secret`) and the credentials for the images that it pulls. They are
+ * not sent with the build: BuildKit asks for each, by gRPC over a connection that is opened before.
  */
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { Server, ServerCredentials, status } from '@grpc/grpc-js'
+import { messageOf } from '../../errors.ts'
+import { findCredentials } from './credentials.ts'
 import { attempt, type Engine } from './engine.ts'
 import { readFields } from './protobuf.ts'
 
@@ -13,28 +15,36 @@ export interface Session {
   close(): void
 }
 
-/** Answers BuildKit's questions for secrets until it is closed. */
-export const offerSecrets = async (
+/** Answers BuildKit's questions until it is closed. @returns undefined if the engine has no sessions, and the build no secrets */
+export const openSession = async (
   engine: Engine,
-  secrets: Readonly<Record<string, string>>,
-): Promise<Session> => {
+  secrets: Readonly<Record<string, string>> | undefined,
+): Promise<Session | undefined> => {
   const id = randomUUID()
-  const socket = await attempt('open a session with BuildKit', () => dial(engine, id))
+  const unsupported = secrets === undefined ? [404, 405, 501] : []
+  const socket = await attempt('open a session with BuildKit', () => dial(engine, id), unsupported)
+  if (socket === undefined) return undefined
   const server = new Server()
   server.addService(
     {
       GetSecret: methodOf('/moby.buildkit.secrets.v1.Secrets/GetSecret'),
+      Credentials: methodOf('/moby.filesync.v1.Auth/Credentials'),
       // BuildKit closes a session that does not answer this every second.
       Check: methodOf('/grpc.health.v1.Health/Check'),
     },
     {
       GetSecret: ({ request }: { request: Buffer }, answer: Answer) => {
         const name = String(readFields(request)[0]?.bytes)
-        const secret = secrets[name]
+        const secret = secrets?.[name]
         if (secret === undefined)
           answer({ code: status.NOT_FOUND, details: `secret ${name} not found` })
-        else answer(null, asField(Buffer.from(secret)))
+        else answer(null, asField(1, secret))
       },
+      Credentials: ({ request }: { request: Buffer }, answer: Answer) =>
+        credentialsFor(engine, String(readFields(request)[0]?.bytes)).then(
+          (message) => answer(null, message),
+          (error) => answer({ code: status.UNKNOWN, details: messageOf(error) }),
+        ),
       Check: (_: unknown, answer: Answer) => answer(null, serving),
     },
   )
@@ -49,6 +59,17 @@ export const offerSecrets = async (
 }
 
 type Answer = (error: { code: number; details: string } | null, message?: Buffer) => void
+
+/** Empty for an anonymous pull. A token has no user name. */
+const credentialsFor = async (engine: Engine, registry: string): Promise<Buffer> => {
+  const {
+    username = '',
+    password = '',
+    identitytoken,
+  } = (await findCredentials(engine, registry)) ?? {}
+  if (identitytoken !== undefined) return asField(2, identitytoken)
+  return Buffer.concat([asField(1, username), asField(2, password)])
+}
 
 /** `status: SERVING`. */
 const serving = Buffer.from([0x08, 0x01])
@@ -77,10 +98,11 @@ const dial = (engine: Engine, id: string): Promise<Duplex> =>
     )
   })
 
-/** A message whose first field holds these bytes. */
-const asField = (bytes: Buffer): Buffer => {
+/** A field of a message that holds a text. */
+const asField = (number: number, text: string): Buffer => {
+  const bytes = Buffer.from(text)
   const length: number[] = []
   let rest = bytes.length
   for (; rest > 127; rest = Math.floor(rest / 128)) length.push((rest % 128) + 128)
-  return Buffer.concat([Buffer.from([0x0a, ...length, rest]), bytes])
+  return Buffer.concat([Buffer.from([number * 8 + 2, ...length, rest]), bytes])
 }

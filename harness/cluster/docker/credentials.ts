@@ -1,0 +1,81 @@
+/** Finds the credentials of `docker login` for a registry. The engine has none of its own: each pull brings them along. */
+import { readFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { addSecret } from '../../secrets.ts'
+import { attempt, type Engine } from './engine.ts'
+
+export interface Credentials {
+  readonly serveraddress: string
+  readonly username?: string
+  readonly password?: string
+  readonly identitytoken?: string
+}
+
+interface DockerConfig {
+  readonly auths?: Readonly<
+    Record<string, { readonly auth?: string; readonly identitytoken?: string }>
+  >
+  readonly credsStore?: string
+  readonly credHelpers?: Readonly<Record<string, string>>
+}
+
+/** The registry in the name of an image; undefined for the engine's default. */
+export const registryOf = (reference: string): string | undefined =>
+  /^(localhost|[^/]*[.:][^/]*)\//.exec(reference)?.[1]
+
+/** @returns undefined if there are none or they cannot be read: a public image needs none */
+export const findCredentials = async (
+  engine: Engine,
+  registry: string | undefined,
+  folder = process.env.DOCKER_CONFIG || join(homedir(), '.docker'),
+): Promise<Credentials | undefined> => {
+  const config: DockerConfig | undefined = await readFile(join(folder, 'config.json'), 'utf8')
+    .then(JSON.parse)
+    .catch(() => undefined)
+  if (!config) return undefined
+  const serveraddress = await findAddress(engine, registry)
+  if (serveraddress === '') return undefined
+  const helper = config.credHelpers?.[serveraddress] ?? config.credsStore
+  const found = helper ? await askHelper(helper, serveraddress) : readStored(config, serveraddress)
+  const secret = found?.identitytoken ?? found?.password
+  if (!secret) return undefined
+  addSecret(secret)
+  return { serveraddress, ...found }
+}
+
+const hostOf = (address: string): string => address.replace(/^\w+:\/\/|\/.*$/g, '')
+
+/** The default registry has several host names in one domain. `docker login` stores it under the address that the engine names. */
+const findAddress = async (engine: Engine, registry: string | undefined): Promise<string> => {
+  const info = await attempt('ask the engine for its registry', () => engine.info())
+  const usual = String(info.IndexServerAddress ?? '')
+  const domain = /^index\.(.+)/.exec(hostOf(usual))?.[1]
+  const names = domain === undefined ? [] : [domain, `index.${domain}`, `registry-1.${domain}`]
+  return registry === undefined || names.includes(registry) ? usual : registry
+}
+
+type Login = Omit<Credentials, 'serveraddress'>
+
+const readStored = ({ auths }: DockerConfig, address: string): Login | undefined => {
+  const stored = Object.entries(auths ?? {}).find(([key]) => hostOf(key) === hostOf(address))?.[1]
+  if (stored?.identitytoken) return { identitytoken: stored.identitytoken }
+  const [username = '', ...rest] = Buffer.from(stored?.auth ?? '', 'base64')
+    .toString()
+    .split(':')
+  return { username, password: rest.join(':') }
+}
+
+/** A helper may ask the user to unlock a key chain; ms. */
+const HELPER_MS = 60_000
+
+const askHelper = (helper: string, address: string): Promise<Login | undefined> =>
+  execa(`docker-credential-${helper}`, ['get'], { input: address, timeout: HELPER_MS })
+    .then(({ stdout }) => {
+      const { Username, Secret } = JSON.parse(stdout) as { Username: string; Secret: string }
+      return Username === '<token>'
+        ? { identitytoken: Secret }
+        : { username: Username, password: Secret }
+    })
+    .catch(() => undefined)
