@@ -21,7 +21,7 @@ export const composeSystem = z.strictObject({
     .describe('capabilities and routes that the file may ask for'),
   allowMounts: texts
     .exactOptional()
-    .describe('mounts through which containers may reach sockets of the host'),
+    .describe('folders outside the project that containers may mount'),
   name,
 })
 export type ComposeSystem = z.infer<typeof composeSystem>

@@ -57,7 +57,7 @@ export const systemOptions = {
   },
   'allow-mount': {
     ...text,
-    summary: 'with --compose: allow a mount that is outside the project or contains a socket',
+    summary: 'with --compose: allow the mount of a folder outside the project',
     repeats: 'option',
   },
   name: { ...text, summary: 'name of your system in results; default: name of the file or folder' },

@@ -166,6 +166,16 @@ describe('a compose file', () => {
     expect(spec.settings?.volumes).toEqual([{ name: 'a-2', to: '/data' }])
   })
 
+  test("the engine's socket and kernel files are left out, also if this machine lacks them", () => {
+    const one = compose(
+      'services: {a: {image: a, volumes: ["/run/none.sock:/s", "/sys:/sys:ro", "a:/data"]}}',
+    )
+    expect(start(one, 'a')).toMatchObject({
+      dataFolder: '/data',
+      settings: { binds: [], copies: [], volumes: [] },
+    })
+  })
+
   test('gives configs and secrets as files', () => {
     const one = compose(`
 services: {a: {image: a, configs: [c, {source: c, target: /etc/c, mode: 0400, uid: "100"}], secrets: [s]}}
@@ -228,7 +238,7 @@ test('differences from the volumes in the file are reported', () => {
     expect.stringMatching(/^containers use a copy of .*some\.conf, so changes to \/c are lost/),
     'disk faults do not affect /e, only /d',
     'each container has its own volume d',
-    '/dev/null is not mounted, because it is neither a file nor a folder',
+    '/dev/null is not mounted, because containers get no sockets, devices or kernel files of the host',
   ])
 })
 

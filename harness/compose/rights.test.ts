@@ -44,9 +44,7 @@ test.each([
   [{ ipam: { config: [{ subnet: '203.0.113.0/24' }] } }, /203.0.113.0\/24 is not a private/],
   [{ ipam: { config: [{ subnet: '2001:db8::/64' }] } }, /2001:db8::\/64 is not a private/],
   [{ networks: { default: { ipv4_address: '203.0.113.7' } } }, /route:203.0.113.0\/24/],
-  [{ volumes: ['./sockets:/s:ro'] }, /sockets\/deep\/s, a socket/],
-  [{ volumes: ['./sockets:/s:ro'], cap_add: ['SYS_ADMIN'] }, /SYS_ADMIN --allow-mount/],
-  [{ secrets: ['socket'] }, /sockets\/deep\/s, a socket/],
+  [{ volumes: ['../p-outside:/s'], cap_add: ['SYS_ADMIN'] }, /SYS_ADMIN --allow-mount/],
   [{ volumes: ['../p-outside:/s:ro'] }, /outside the project/],
   [{ volumes: ['./link:/s:ro'] }, /outside the project/],
   [{ volumes: ['./above:/s:ro'] }, /outside the project/],
@@ -60,12 +58,19 @@ test.each([
 
 test.each([
   { cap_drop: ['ALL'], cap_add: ['CHOWN', 'CAP_SETUID'] },
-  { volumes: ['./conf:/conf:ro', './sockets:/copied'] },
+  { volumes: ['./conf:/conf:ro', './sockets:/copied', './sockets:/s:ro', '/proc:/p:ro'] },
   { env_file: '/dev/null' },
   { ulimits: { memlock: -1, nofile: 65_536, rtprio: 0 } },
   { ipam: { config: [{ subnet: '198.19.254.0/24' }] } },
 ])('%j needs no consent', async (service) => {
   expect((await testService(service)).exitCode).toBe(253)
+})
+
+test('a socket cannot be a secret', async () => {
+  expect(await testService({ secrets: ['socket'] })).toMatchObject({
+    exitCode: 254,
+    stderr: expect.stringContaining('is a socket, pipe or device, expected a file'),
+  })
 })
 
 test.each([

@@ -2,13 +2,12 @@
  * Finds what a compose file grants beyond an ordinary container, and asks for the user's consent. Keys that schism never
  * grants, such as `privileged` and `devices`, are in `keys.ts`.
  */
-import { readdirSync, realpathSync, statSync } from 'node:fs'
-import { dirname, join, resolve, sep } from 'node:path'
+import { realpathSync, statSync } from 'node:fs'
+import { dirname, resolve, sep } from 'node:path'
 import { quote } from 'shlex'
-import { messageOf } from '../errors.ts'
+import { findTakenAddresses, readOwnAddresses } from '../cluster/host-addresses.ts'
 import type { NodeSpec } from '../plugin/container.ts'
 import type { Path } from './document.ts'
-import { findTakenAddresses, readHostAddresses } from './host-addresses.ts'
 import { listSubnets } from './networks.ts'
 import type { ComposeFile } from './read.ts'
 
@@ -87,20 +86,33 @@ const listPriorities = (
 }
 
 /** The consent names the subnet. NET_ADMIN does not imply it, because that reaches only the container's own network. */
-const listRoutes = (
+export const listUnconfirmedSubnets = (
   file: ComposeFile,
   services: readonly string[],
   { allowCapabilities = [] }: Consent,
+) =>
+  listSubnets(file, services).filter(({ subnet }) => !allowCapabilities.includes(`route:${subnet}`))
+
+/** This machine counts even if the engine is on another, because the tunnel takes schism's connections to these addresses. */
+const listRoutes = (
+  file: ComposeFile,
+  services: readonly string[],
+  consent: Consent,
 ): readonly Right[] =>
-  listSubnets(file, services).flatMap(({ network, subnet }) => {
-    const right = `route:${subnet}`
-    const reason = findTakenAddresses(subnet, readHostAddresses())
-    if (reason === undefined || allowCapabilities.includes(right)) return []
+  listUnconfirmedSubnets(file, services, consent).flatMap(({ network, subnet }) => {
+    const reason = findTakenAddresses(subnet, readOwnAddresses())
+    if (reason === undefined) return []
     const danger = `subnet ${subnet} ${reason}, so the containers would get what the host sends to these addresses`
-    return [{ path: ['networks', network], danger, option: `--allow-capability ${quote(right)}` }]
+    return [
+      {
+        path: ['networks', network],
+        danger,
+        option: `--allow-capability ${quote(`route:${subnet}`)}`,
+      },
+    ]
   })
 
-/** Only read-only mounts, configs and secrets are bound. The others are copies, which have no sockets. */
+/** A folder outside the project may be the user's home. Its files would go to the engine, and the containers could read them. */
 const listMounts = (
   file: ComposeFile,
   specs: ReadonlyMap<string, NodeSpec>,
@@ -110,13 +122,16 @@ const listMounts = (
   const projects = [process.cwd(), dirname(file.file)].map(findRealPath)
   const services = new Map(
     [...specs].flatMap(([service, { settings }]) =>
-      (settings?.binds ?? []).map(({ from }) => [from, service] as const),
+      [...(settings?.binds ?? []), ...(settings?.copies ?? [])].map(
+        ({ from }) => [from, service] as const,
+      ),
     ),
   )
   return [...services].flatMap(([from, service]) => {
     const real = findRealPath(from)
-    const danger = allowed.includes(real) ? undefined : findDanger(real, projects)
-    if (danger === undefined) return []
+    const isInside = projects.some((project) => `${real}${sep}`.startsWith(`${project}${sep}`))
+    if (isInside || allowed.includes(real) || !statSync(from).isDirectory()) return []
+    const danger = `it mounts ${real}, a folder outside the project`
     return [{ path: ['services', service], danger, option: `--allow-mount ${quote(from)}` }]
   })
 }
@@ -127,34 +142,5 @@ const findRealPath = (path: string): string => {
     return realpathSync.native(path)
   } catch {
     return resolve(path)
-  }
-}
-
-/** A search of a larger folder would take too long. */
-const MAX_ENTRIES = 200_000
-
-/** Why a mount may let a container talk to programs of the host. Sockets and pipes work in a read-only mount, too. */
-const findDanger = (source: string, projects: readonly string[]): string | undefined => {
-  const describe = (path: string) => `it mounts ${path}, a socket, pipe or device of the host`
-  try {
-    const stats = statSync(source)
-    if (!stats.isDirectory()) return stats.isFile() ? undefined : describe(source)
-    // In a folder such as /run or /tmp, a socket can appear at any time.
-    if (!projects.some((project) => `${source}${sep}`.startsWith(`${project}${sep}`)))
-      return `it mounts ${source}, a folder outside the project that may hold sockets of the host`
-    const folders = [source]
-    let count = 0
-    for (const folder of folders)
-      for (const entry of readdirSync(folder, { withFileTypes: true })) {
-        if (++count > MAX_ENTRIES)
-          return `it mounts ${source}, which is too large to search for sockets`
-        if (entry.isDirectory()) folders.push(join(folder, entry.name))
-        // A link leads to a path in the container.
-        else if (!entry.isFile() && !entry.isSymbolicLink())
-          return describe(join(folder, entry.name))
-      }
-    return undefined
-  } catch (error) {
-    return `it mounts ${source}, which cannot be searched for sockets: ${messageOf(error)}`
   }
 }

@@ -1,7 +1,7 @@
 /** Translates a service of a compose file into the settings of its containers. */
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { posix, resolve } from 'node:path'
 import parseBytes from 'bytes'
 import { defined } from '../../results/defined.ts'
 import { failuresOf } from '../errors.ts'
@@ -183,7 +183,7 @@ const grantsOf = (
   for (const { source, target = source, kind, folder, mode = 0o444, uid = 0, gid = 0 } of granted) {
     const found = sourceOf(file, name, { kind, source })
     if (kind === 'secrets') addSecretOf(found)
-    const to = resolve(folder, target)
+    const to = posix.resolve(folder, target)
     if ('path' in found) binds.push({ from: found.path, to })
     else texts.push({ to, text: found.text, mode, uid: Number(uid), gid: Number(gid) })
   }
@@ -195,7 +195,7 @@ const LARGEST_SECRET = 2 ** 14
 
 const addSecretOf = (source: ReturnType<typeof sourceOf>): void => {
   if ('text' in source) addSecret(source.text)
-  // Only the engine may be allowed to read the file.
+  // An unreadable file is reported when it is copied.
   else failuresOf(() => addSecretFile(source.path))
 }
 
@@ -222,8 +222,10 @@ const sourceOf = (
       `unknown ${kind.slice(0, -1)} ${JSON.stringify(source)}${suggestion(source, file.namesOf(kind))}`,
     )
   if (from.file !== undefined) {
-    if (existsSync(from.file)) return { path: from.file }
-    throw file.wrong([kind, source], `no file at ${from.file}`)
+    if (!existsSync(from.file)) throw file.wrong([kind, source], `no file at ${from.file}`)
+    const found = statSync(from.file)
+    if (found.isFile() || found.isDirectory()) return { path: from.file }
+    throw file.wrong([kind, source], `${from.file} is a socket, pipe or device, expected a file`)
   }
   const { content, environment } = from
   const text = content ?? (environment === undefined ? undefined : file.variable(environment))

@@ -62,7 +62,14 @@ interface Provided {
   readonly bind?: BindMount
   readonly copy?: Copy
   readonly memory?: { readonly to: string; readonly options: string }
+  /** Why it is not mounted. */
+  readonly leftOut?: string
 }
+
+/** These mean the engine's host, which may be another machine, so it does not matter whether this one has them. */
+const OF_THE_HOST = /^\/(proc|sys|dev(?!\/shm\/.))(\/|$)|^\/(var\/)?run\/.*\.sock$/
+/** Containers get this machine's time zone, if it has these files. */
+const TIME_ZONE = /^\/etc\/(localtime|timezone)$/
 
 const provide = (file: ComposeFile, mount: Mount, place: Place): Provided => {
   const { kind, from, to, readOnly, options = '' } = mount
@@ -71,10 +78,15 @@ const provide = (file: ComposeFile, mount: Mount, place: Place): Provided => {
     return from !== undefined && isShared(file, from, place)
       ? { shared: { name: from, to } }
       : { own: to }
+  // On Windows, `/proc` has become `C:\proc`.
+  const written = from!.replace(/^[a-z]:/i, '').replaceAll('\\', '/')
+  if (OF_THE_HOST.test(written))
+    return { leftOut: 'containers get no sockets, devices or kernel files of the host' }
   const found = findSource(file, from!, place)
-  if (found === undefined) return { own: to }
-  // Such as the engine's socket, with which a node could affect the machine.
-  if (!found.isDirectory() && !found.isFile()) return {}
+  if (found === undefined)
+    return TIME_ZONE.test(written) ? { leftOut: 'this machine has no such file' } : { own: to }
+  if (!found.isDirectory() && !found.isFile())
+    return { leftOut: 'it is neither a file nor a folder' }
   if (readOnly) return { bind: { from: from!, to } }
   return { ...(found.isDirectory() ? { own: to } : {}), copy: { from: from!, to } }
 }
@@ -113,12 +125,11 @@ export const remarkVolumes = (file: ComposeFile, place: Place): void => {
   for (const { kind, to, readOnly } of mountsOf(file, service))
     if (kind === 'volume' && readOnly)
       file.remark(`containers can write to ${to}, although the file makes it read-only`, service)
-  for (const mount of mountsOf(file, service))
-    if (Object.keys(provide(file, mount, place)).length === 0)
-      file.remark(
-        `${mount.from} is not mounted, because it is neither a file nor a folder`,
-        service,
-      )
+  for (const mount of mountsOf(file, service)) {
+    const { leftOut } = provide(file, mount, place)
+    if (leftOut !== undefined)
+      file.remark(`${mount.from} is not mounted, because ${leftOut}`, service)
+  }
 }
 
 const isShared = (file: ComposeFile, volume: string, { service, participants }: Place): boolean =>

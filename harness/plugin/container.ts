@@ -150,6 +150,8 @@ export interface NetworkPlan {
   readonly ipv6Subnet?: string
   /** This machine's address in the network; absent: the first one. */
   readonly ipv4Gateway?: string
+  /** Those of its subnets that lack the user's consent to take addresses from the engine's host. */
+  readonly unconfirmed?: readonly string[]
   /** Fixed addresses by member name. */
   readonly fixed: Readonly<Record<string, FixedAddresses>>
 }

@@ -9,7 +9,7 @@ import type { Catalog } from '../catalog.ts'
 import { restarts } from '../compose/keys.ts'
 import { networkOf, remarkNetworks } from '../compose/networks.ts'
 import { ComposeFile } from '../compose/read.ts'
-import { type Consent, requireConsent } from '../compose/rights.ts'
+import { type Consent, listUnconfirmedSubnets, requireConsent } from '../compose/rights.ts'
 import {
   listDependencies,
   membersOf,
@@ -19,7 +19,7 @@ import {
 } from '../compose/select.ts'
 import { healthOf, imageOf, portsOf, specOf } from '../compose/spec.ts'
 import { remarkVolumes } from '../compose/volumes.ts'
-import type { NodeSpec } from '../plugin/container.ts'
+import type { NetworkPlan, NodeSpec } from '../plugin/container.ts'
 import type { Member } from '../plugin/members.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
@@ -52,7 +52,7 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
     envFiles: asked.envFiles ?? [],
   })
   const selection = withoutOtherProtocols(selectServices(file, asked), { file, asked, catalog })
-  const composed = new Composed(file, selection)
+  const composed = new Composed(file, selection, asked)
   const services = [...new Set([...selection.tested, ...selection.serving])].map((name) => ({
     name,
     ...(selection.serving.includes(name) && {
@@ -121,6 +121,7 @@ class Composed {
   constructor(
     private readonly file: ComposeFile,
     private readonly selection: Selection,
+    private readonly consent: Consent,
   ) {
     this.participants = [...selection.tested, ...selection.helpers]
   }
@@ -151,14 +152,21 @@ class Composed {
         ),
       helpers,
       dependencies: listDependencies(file, selection),
-      network: (members) =>
-        networkOf(
-          file,
-          members.map(({ name }) => ({ name, service: this.serviceOf(name) })),
-          this.participants,
-        ),
+      network: (members) => this.network(members),
       imageOf: ({ name }) => imageOf(file, this.serviceOf(name)),
       spec: (node, peers) => this.spec(node.name, peers),
+    }
+  }
+
+  private network(members: readonly Member[]): NetworkPlan {
+    const { file, participants, consent } = this
+    const placed = members.map(({ name }) => ({ name, service: this.serviceOf(name) }))
+    const unconfirmed = listUnconfirmedSubnets(file, participants, consent).map(
+      ({ subnet }) => subnet,
+    )
+    return {
+      ...networkOf(file, placed, participants),
+      ...(unconfirmed.length > 0 && { unconfirmed }),
     }
   }
 

@@ -13,6 +13,7 @@ import { type Agent, startAgent } from './agent.ts'
 import type { PreparedImage } from './build.ts'
 import { agentStorage, storageFor } from './disks/storage.ts'
 import { attempt, describeEngine, type Engine, type EngineInfo, openEngine } from './engine.ts'
+import { refuseTakenSubnets } from './engine-host.ts'
 import { type Images, prepareImages } from './images.ts'
 import { labelOf, labelsOfRun } from './labels.ts'
 import { containerName, type DockerNode } from './node.ts'
@@ -39,6 +40,8 @@ export const dockerCluster: ClusterKind = {
     await settleAll(others.map((other) => copyImages(engine, other, images.all!, request.progress)))
     request.signal.throwIfAborted()
     try {
+      for (const one of [engine, ...others.map((other) => other.engine)])
+        await refuseTakenSubnets(one, images.agent.name, members, request)
       return await startContainers(engine, info, images, request, others)
     } catch (error) {
       await removeRun(engine, request.runId).catch((second) => {

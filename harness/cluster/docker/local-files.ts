@@ -45,8 +45,11 @@ export const listLocalFiles = async (from: string, options: ListOptions): Promis
       )
     if (found.isFile()) await access(path, constants.R_OK)
     if (!found.isDirectory()) return
+    // schism's own results grow with each run, and change while they are read.
+    const holdsResults = `${name}/`.includes('/results/')
     for (const inner of (await readdir(path)).toSorted())
-      if (!isResult(join(path, inner))) await visit(join(path, inner), `${name}/${inner}`)
+      if (!(holdsResults && isResult(join(path, inner))))
+        await visit(join(path, inner), `${name}/${inner}`)
   }
   try {
     await visit(await realpath(from), '.')

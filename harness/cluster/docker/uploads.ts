@@ -144,7 +144,7 @@ const SUBPATH_API = 45
 const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): Promise<Store> =>
   attempt('create a volume for mounted files', async () => {
     await engine.createVolume({ Name: name, Driver: 'local', Labels: { ...labels } })
-    const [container, { Mountpoint }, { ApiVersion }] = await settleAll([
+    const [container, { Mountpoint }, { ApiVersion, Components }] = await settleAll([
       engine.createContainer({
         name,
         Image: image,
@@ -158,11 +158,14 @@ const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): P
       engine.getVolume(name).inspect(),
       engine.version(),
     ] as const)
+    // Podman accepts the options of a volume mount, and ignores them.
+    const isDocker = (Components ?? []).some(({ Name }) => Name === 'Engine')
+    const hasSubpath = isDocker && Number(ApiVersion.split('.')[1]) >= SUBPATH_API
     // Docker Desktop may rewrite the source of a bind mount, so that is only for engines that know no better way.
     const mountOf: Store['mountOf'] = (part) =>
-      Number(ApiVersion.split('.')[1]) < SUBPATH_API
-        ? { Type: 'bind', Source: `${Mountpoint}/${part}` }
-        : { Type: 'volume', Source: name, VolumeOptions: subpathOptions(part) }
+      hasSubpath
+        ? { Type: 'volume', Source: name, VolumeOptions: subpathOptions(part) }
+        : { Type: 'bind', Source: `${Mountpoint}/${part}` }
     return { container, mountOf }
   })
 

@@ -2,6 +2,7 @@
  * Decides whether a subnet would take addresses from the host. The engine routes a network's subnet to its bridge, so the
  * containers get what the host sends to these addresses.
  */
+import { getServers } from 'node:dns'
 import { readFileSync } from 'node:fs'
 import { BlockList, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
@@ -42,12 +43,18 @@ const contains = (outerText: string, innerText: string): boolean => {
 }
 
 /** The engine refuses an overlap with its own networks, and a run then waits or takes another subnet. */
-const ENGINE_BRIDGE = /^(docker0|docker_gwbridge|br-[0-9a-f]{12}|podman\d+)$/
+const ENGINE_BRIDGE = /^(docker0|docker_gwbridge|br-[0-9a-f]{12}|(cni-)?podman\d+)$/
+
+/** macOS and Windows have no /proc, so only the networks of their interfaces count as routes. */
+export const readOwnAddresses = (): HostAddresses => {
+  const { nameServers, routes } = readHostAddresses(readIfPresent, networkInterfaces())
+  return { nameServers: [...nameServers, ...getServers()], routes }
+}
 
 /** @param read returns the text of a file, which is empty if the host has no such file */
 export const readHostAddresses = (
-  read = readIfPresent,
-  interfaces = networkInterfaces(),
+  read: (path: string) => string,
+  interfaces: ReturnType<typeof networkInterfaces>,
 ): HostAddresses => {
   const rows = (path: string) =>
     read(path)

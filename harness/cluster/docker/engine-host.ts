@@ -1,0 +1,58 @@
+/** Compares the subnets of a compose file with the routes of the engine's host, which may be another machine than this one. */
+import { UsageError } from '../../errors.ts'
+import type { Member } from '../../plugin/members.ts'
+import type { ClusterRequest } from '../cluster.ts'
+import { findTakenAddresses, readHostAddresses } from '../host-addresses.ts'
+import { attempt, type Engine } from './engine.ts'
+import { labelsOfRun } from './labels.ts'
+import { joinFrames } from './logs.ts'
+
+/** Prints each line of the files after the file's name. A host without IPv6 lacks one of them. */
+const printFiles = [
+  'grep',
+  '-sH',
+  '',
+  '/proc/net/route',
+  '/proc/net/ipv6_route',
+  '/etc/resolv.conf',
+]
+
+/** The removal of the run also removes the container that reads the routes. @throws UsageError */
+export const refuseTakenSubnets = async (
+  engine: Engine,
+  image: string,
+  members: readonly Member[],
+  { system, runId }: Pick<ClusterRequest, 'system' | 'runId'>,
+): Promise<void> => {
+  const subnets = system.network?.(members).unconfirmed ?? []
+  if (subnets.length === 0) return
+  const host = await attempt("read the routes of the engine's host", async () => {
+    const container = await engine.createContainer({
+      Image: image,
+      Cmd: printFiles,
+      Labels: { ...labelsOfRun(runId) },
+      HostConfig: {
+        NetworkMode: 'host',
+        CapDrop: ['ALL'],
+        LogConfig: { Type: 'json-file', Config: {} },
+      },
+    })
+    await container.start()
+    await container.wait()
+    const lines = String(joinFrames(await container.logs({ stdout: true }))).split('\n')
+    const read = (path: string) =>
+      lines
+        .flatMap((line) => (line.startsWith(`${path}:`) ? [line.slice(path.length + 1)] : []))
+        .join('\n')
+    if (read('/proc/net/route') === '') throw new Error('its container printed none')
+    return readHostAddresses(read, {})
+  })
+  for (const subnet of subnets) {
+    const reason = findTakenAddresses(subnet, host)
+    if (reason !== undefined)
+      throw new UsageError(
+        `on the engine's host, subnet ${subnet} ${reason}, so the containers would get what that host sends to these addresses; ` +
+          `if you trust these containers, add --allow-capability route:${subnet}`,
+      )
+  }
+}
