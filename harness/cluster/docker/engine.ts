@@ -4,8 +4,7 @@
  */
 import { createRequire } from 'node:module'
 import type Docker from 'dockerode'
-import { EnvironmentError, messageOf } from '../../errors.ts'
-import { pathInPackage } from '../../version.ts'
+import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
 import { listCandidates, thisMachine } from './connection/choose.ts'
 import { type Endpoint, NoEngine } from './connection/endpoint.ts'
 import { Pool } from './connection/pool.ts'
