@@ -1,0 +1,36 @@
+/** Runs `npm start` in a clone whose build does nothing, and whose `schism` only prints its command. */
+import { once } from 'node:events'
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { afterAll, expect, test } from 'vitest'
+
+const clone = mkdtempSync(join(tmpdir(), 'schism-start-'))
+afterAll(() => rmSync(clone, { recursive: true }))
+for (const name of ['start.mjs', 'setup.mjs'])
+  cpSync(join(import.meta.dirname, name), join(clone, 'scripts', name))
+symlinkSync(join(import.meta.dirname, '../dist'), join(clone, 'dist'), 'junction')
+writeFileSync(join(clone, 'package.json'), '{ "scripts": { "build": "exit 0" } }')
+mkdirSync(join(clone, 'bin'))
+writeFileSync(join(clone, 'bin/schism.mjs'), `console.log(process.argv.slice(2).join(' '))`)
+
+test('npm start simulates, and says why in one line, if the engine answers but does not work', async ({
+  onTestFinished,
+}) => {
+  const engine = createServer(({ url }, response) =>
+    response
+      .writeHead(url === '/_ping' ? 200 : 500, { 'Content-Type': 'application/json' })
+      .end('{ "message": "the disk is full" }'),
+  )
+  await once(engine.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => engine.close().closeAllConnections())
+  const { port } = engine.address() as AddressInfo
+  const { stdout, stderr } = await execa('node', [join(clone, 'scripts/start.mjs')], {
+    env: { DOCKER_HOST: `tcp://127.0.0.1:${port}`, DOCKER_TLS_VERIFY: '', DOCKER_TLS_CERTDIR: '' },
+  })
+  expect(stdout).toMatch(/^hunt raft --cluster sim [^\n]*$/)
+  expect(stderr).toMatch(/^Simulating [^\n]*: the disk is full$/)
+})
