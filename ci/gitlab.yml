@@ -4,8 +4,13 @@
 #   SCHISM_VERSION   a tag or branch of it
 #   SCHISM_OPTIONS   more options of "schism ci"
 #
-# Containers need an engine that runs in the job: a shell executor with Docker, or the Docker executor with
-# "privileged", where the Debian image below gets one. Without any, simulations run all the same.
+# Containers need an engine: a shell executor with Docker, or the Docker executor with "privileged", where the Debian
+# image below gets one. Without any, simulations run all the same. For Docker-in-Docker, add this to your job:
+#
+#   services: ['docker:dind']
+#   variables:
+#     DOCKER_HOST: tcp://docker:2376
+#     DOCKER_TLS_CERTDIR: /certs
 
 variables:
   SCHISM_VERSION: main

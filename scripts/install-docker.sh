@@ -14,7 +14,6 @@ fail() { say "$*" >&2; exit 1; }
 # Without the docker command: it may be missing where only the engine is installed.
 engine_answers() {
   local socket=${DOCKER_HOST:-unix:///var/run/docker.sock}
-  [[ $socket == unix://* ]] || fail "DOCKER_HOST is $socket: only a local engine is installed here"
   perl -MIO::Socket::UNIX -e '
     my $engine = IO::Socket::UNIX->new(Peer => $ARGV[0]) or exit 1;
     print $engine "GET /_ping HTTP/1.0\r\n\r\n";
@@ -77,6 +76,10 @@ await_engine() {
   fail "no engine answers: dockerd ended or took more than $deadline_s s"
 }
 
+if [[ ${DOCKER_HOST:-unix://} != unix://* ]]; then
+  say "nothing to install: DOCKER_HOST names the engine at $DOCKER_HOST"
+  exit 0
+fi
 [[ $(id -u) == 0 ]] || fail 'run as root: it installs packages and starts dockerd'
 command -v apt-get >/dev/null || fail 'no apt-get here: install a Docker engine by your own means'
 install_missing
