@@ -1,11 +1,13 @@
 /** Notices when the process of a node ends without a signal from schism, and finds the reason in its log. */
 import { setMaxListeners } from 'node:events'
 import { constants } from 'node:os'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Exit } from '../../../checkers/shared/fault-events.ts'
 import { defined } from '../../../results/defined.ts'
 import { monotonicMs, wallTime } from '../../clock.ts'
 import type { NodeWatch } from '../cluster.ts'
 import { quoteLoggedError } from '../logged-error.ts'
+import { codeOf } from './connection/advice.ts'
 import { inspectNode } from './containers.ts'
 import { readOutput } from './logs.ts'
 import type { DockerNode } from './node.ts'
@@ -13,6 +15,8 @@ import type { DockerNode } from './node.ts'
 /** A shell, and the engine, report death by a signal as this plus the signal's number. */
 const SIGNALLED = 128
 const KILLED = SIGNALLED + constants.signals.SIGKILL
+
+const RETRY_MS = 100
 
 /** How schism ends a process. After `stop`, any exit code is an answer to the signal. */
 type Request = 'kill' | 'stop'
@@ -101,9 +105,7 @@ export class ExitWatcher {
     const { watch } = this
     if (watch === undefined) return
     const { node, requests } = life
-    const { StatusCode: exitCode } = (await node.engine
-      .getContainer(node.container)
-      .wait({ condition: 'not-running', abortSignal: watch.stopped })) as { StatusCode: number }
+    const exitCode = await awaitExit(node, watch.stopped)
     if (requests.has('stop') || (requests.has('kill') && exitCode === KILLED)) return
     const exit = await describeExit(life, exitCode)
     if (!watch.stopped.aborted) watch.observe(exit)
@@ -116,6 +118,18 @@ export class ExitWatcher {
       }),
     )
   }
+}
+
+/** The request stays open for the whole run, so a proxy or the end of one `ssh` may break it while the engine lives on. */
+const awaitExit = async (node: DockerNode, abortSignal: AbortSignal): Promise<number> => {
+  const container = node.engine.getContainer(node.container)
+  for (;;)
+    try {
+      return (await container.wait({ condition: 'not-running', abortSignal })).StatusCode
+    } catch (error) {
+      if (codeOf(error) !== 'ECONNRESET') throw error
+      await delay(RETRY_MS, undefined, { signal: abortSignal })
+    }
 }
 
 const describeExit = async (life: Life, exitCode: number): Promise<Exit> => {

@@ -79,7 +79,10 @@ const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
     )
   if (tls !== undefined) {
     // OpenSSL's messages begin with addresses and the names of its source files.
-    const reason: string = Object(error).reason ?? /SSL routines:\w*:([^:]+)/.exec(messageOf(error))?.[1] ?? messageOf(error)
+    const reason: string =
+      Object(error).reason ??
+      /SSL routines:\w*:([^:]+)/.exec(messageOf(error))?.[1] ??
+      messageOf(error)
     if (/wrong version number|packet length too long/.test(reason))
       return `the server at ${place} does not use TLS: check the port, or turn TLS off (DOCKER_TLS_VERIFY, DOCKER_TLS)`
     if (/alert.*(certificate|unknown ca)/.test(reason))

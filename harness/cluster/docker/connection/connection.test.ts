@@ -156,6 +156,15 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     expect(await whyNoEngine()).toContain(message)
   })
 
+  it('fails if an answer breaks off', async () => {
+    const server = (await serve('engine.sock')).removeAllListeners('request')
+    server.on('request', ({ method }, response) =>
+      method === 'HEAD' ? response.end() : response.write('{', () => response.destroy()),
+    )
+    vi.stubEnv('DOCKER_HOST', `unix://${home}/engine.sock`)
+    await expect(askName()).rejects.toThrow('broke the connection off')
+  })
+
   it('gives up on a socket that never answers', async () => {
     const server = (await serve('engine.sock')).removeAllListeners('request')
     vi.stubEnv('DOCKER_HOST', `unix://${home}/engine.sock`)

@@ -5,7 +5,7 @@
  * Node's own agent makes a new connection for every request that finds none idle. A login by SSH takes far longer than most
  * requests do, so here a request takes whichever comes first: a new connection, or one that another request has finished with.
  */
-import { Agent, type ClientRequest } from 'node:http'
+import { Agent, type ClientRequest, type IncomingMessage } from 'node:http'
 import { codeOf, explain } from './advice.ts'
 import type { Candidates } from './choose.ts'
 import { type Connection, dial, dialAndPing } from './dial.ts'
@@ -20,6 +20,16 @@ const IDLE_MS = 5000
 /** Node's types leave out the method through which every request reaches its agent. */
 const { addRequest } = Agent.prototype as unknown as {
   addRequest(this: Agent, request: ClientRequest, options: unknown): void
+}
+
+/** dockerode listens only for errors of the request, and would wait forever for the rest of a response that breaks off. */
+const reportBreak = (request: ClientRequest, response: IncomingMessage): void => {
+  const report = (): void => {
+    const error = Object.assign(new Error('the answer broke off'), { code: 'ECONNRESET' })
+    if (request.listenerCount('error') > 0) request.emit('error', error)
+  }
+  // An error that Node reports by itself, such as an abort, comes first.
+  response.once('close', () => response.complete || setImmediate(report))
 }
 
 export class Pool extends Agent {
@@ -78,6 +88,7 @@ export class Pool extends Agent {
   }
 
   addRequest(request: ClientRequest, options: unknown): void {
+    request.once('response', (response) => reportBreak(request, response))
     this.waiting.push({ request, options })
     this.serve()
   }

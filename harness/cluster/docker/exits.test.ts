@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import type { Exit } from '../../../checkers/shared/fault-events.ts'
+import { ExitWatcher } from './exits.ts'
+import type { DockerNode } from './node.ts'
+
+test('a crash is reported although the request that waits for it has broken once', async () => {
+  let waits = 0
+  const container = {
+    wait: async () => {
+      if (waits++ === 0) throw Object.assign(new Error('broken'), { code: 'ECONNRESET' })
+      return { StatusCode: 3 }
+    },
+    inspect: async () => ({ State: { Running: false } }),
+    logs: async () => Buffer.alloc(0),
+  }
+  const node = { name: 'n1', engine: { getContainer: () => container } } as unknown as DockerNode
+  const exits: Exit[] = []
+  await new ExitWatcher().begin([node], (exit) => exits.push(exit)).flush!()
+  expect(exits).toMatchObject([{ node: 'n1', exitCode: 3 }])
+})
