@@ -23,8 +23,8 @@ test('silence is no violation if the tunnel was silent too', () => {
 test('an exit is no crash if the engine was shutting down', () => {
   const check = exceptOutages('exits', processes)
   const exit = observed(10, { kind: 'exit', node: 'n1', exitCode: 0 })
-  expect(judge(check, read(1), exit, loss(10.5))).toBe('lost-contact')
-  expect(judge(check, read(1), exit, loss(20))).toBe(false)
+  expect(judge(check, read(1), exit, loss(25))).toBe('lost-contact')
+  expect(judge(check, read(1), exit, loss(40))).toBe(false)
   expect(judge(check, read(1), exit, outage(12, 3))).toBe(false)
 })
 

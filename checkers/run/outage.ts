@@ -14,8 +14,11 @@ type Outage = ObservationOf<'outage'>
 /** Whether an outage may have caused an anomaly. */
 type MayCause = (outage: Outage, anomaly: Anomaly, history: History) => boolean
 
-/** An engine that shuts down stops its containers, and may report their exits this long before contact is lost; ns. */
-const SHUTDOWN_NS = 2e9
+/**
+ * An engine that shuts down stops its containers, and may report their exits this long before contact is lost; ns. Docker
+ * gives them 15 s by default.
+ */
+const SHUTDOWN_NS = 20e9
 
 const beginOf = ({ time, forMs }: Outage): number => time - forMs * 1e6
 

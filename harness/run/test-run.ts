@@ -305,6 +305,8 @@ export class TestRun {
   }
 
   private recordMisbehaviour(observation: Observation): void {
+    // An engine that shuts down stops the nodes.
+    if (this.contact.lost.aborted) return
     this.recorder.recordObservation(observation)
     if (observation.kind === 'exit') this.exits++
     // The verdict is settled. A restarted program would lack its state, and add anomalies that hide the cause.

@@ -9,7 +9,7 @@ import { setMaxListeners } from 'node:events'
 import { pluralize } from '../../checkers/shared/format.ts'
 import type { ExecutedEpisode, Schedule, Trigger } from '../../results/schedule.ts'
 import { seconds, sleep } from '../clock.ts'
-import { FaultWithoutEffect } from '../errors.ts'
+import { EnvironmentError, FaultWithoutEffect } from '../errors.ts'
 import { type ActiveEpisode, Performer, type PerformerOptions } from './performer.ts'
 import { findAwaitedEpisode, follows, isBefore } from './times.ts'
 import { describeTrigger, type Triggers } from './triggers.ts'
@@ -67,12 +67,15 @@ export class Injector {
         }),
       ),
     )
+    const failed = results.find((result) => result.status === 'rejected')
+    // A warning for each remaining episode would bury the one error, such as the loss of the engine.
+    const isBroken = signal.reason instanceof EnvironmentError || (failed && this.options.isInexact)
     for (const number of this.options.schedule.episodes.keys()) {
       if (this.performer.isOver(number)) continue
       if (signal.reason === STOPPED) this.performer.recordSkipped(number, STOPPED)
+      else if (isBroken) this.performer.recordSkipped(number, 'the run failed first')
       else this.recordSkipped(number, 'the main phase ended first')
     }
-    const failed = results.find((result) => result.status === 'rejected')
     if (failed) throw failed.reason
   }
 

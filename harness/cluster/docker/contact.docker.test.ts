@@ -38,7 +38,7 @@ test.concurrent.for(['always', 'auto'])(
       for (const id of readdirSync(store)) await removeRun(openEngine(), id)
       rmSync(store, { recursive: true })
     })
-    const args = ['test', 'etcd', '--nodes', '1', '--faults', 'none', '--time-limit', '600']
+    const args = ['test', 'etcd', '--nodes', '1', '--faults', 'pause', '--time-limit', '600']
     const command = execa('node', [schism, ...args, '--store', store], {
       env: { DOCKER_HOST: address, SCHISM_TUNNEL: tunnel },
       reject: false,
@@ -52,6 +52,7 @@ test.concurrent.for(['always', 'auto'])(
     stop()
     const { exitCode, all } = await command
     expect(exitCode, all).toBe(253)
+    expect(all).not.toContain('the main phase ended first')
     const { reasons } = JSON.parse(read('verdict.json')) as Conclusion
     expect(errorsOf({ reasons })).toEqual([
       {

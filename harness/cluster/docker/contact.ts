@@ -62,7 +62,9 @@ export class EngineContact implements Contact {
   /** Skips work for an engine that is gone. It would fail or hang, and the loss is already reported. */
   async unlessEngineIsGone(work: () => Promise<unknown>): Promise<void> {
     if (this.lost.aborted) this.engineAnswers ??= this.pingEngines()
-    if ((await this.engineAnswers) !== false) await work()
+    if ((await this.engineAnswers) === false) return
+    // An engine that is shutting down may still answer the ping.
+    await (this.lost.aborted ? succeeds(work()) : work())
   }
 
   close(): void {
