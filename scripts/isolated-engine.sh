@@ -8,7 +8,8 @@
 #   bash scripts/isolated-engine.sh ssh NAME            starts an sshd on loopback; prints the variables that reach it by SSH
 #   bash scripts/isolated-engine.sh down NAME
 #
-# Its folder is /var/tmp/schism-engine-NAME, or NAME itself if that is an absolute path.
+# Its folder is /var/tmp/schism-engine-NAME, or NAME itself if that is an absolute path. If OWNER_PID is set for "up", the
+# engine is removed when that process ends, so a test that is killed leaves nothing behind.
 set -euo pipefail
 PATH=$PATH:/usr/sbin:/sbin
 
@@ -95,12 +96,21 @@ inside() {
     --tlsverify --tlscacert /engine/server/ca.pem --tlscert /engine/server/cert.pem --tlskey /engine/server/key.pem
 }
 
+follow_owner() {
+  while kill -0 "$OWNER_PID"; do
+    [[ -d $folder ]] || return 0
+    sleep 0.5
+  done
+  down
+}
+
 on() { env -u DOCKER_TLS_VERIFY -u DOCKER_TLS -u DOCKER_CONTEXT docker -H "$socket" "$@"; }
 
 up() {
   down
   mkdir -p "$folder/engine" "$folder/root"
   chmod 700 "$folder"
+  if [[ -n ${OWNER_PID:-} ]]; then setsid bash "${BASH_SOURCE[0]}" follow_owner "$folder" &>/dev/null </dev/null & fi
   certificates 2>"$folder/log" || { cat "$folder/log" >&2; exit 1; }
   setsid perl -e "$listening" "$folder/tls.port" sh -c 'echo $$ >"$0"; exec "$@"' "$folder/engine.pid" \
     unshare --net --mount --pid --uts --ipc --kill-child bash "${BASH_SOURCE[0]}" inside "$folder" \
@@ -150,6 +160,6 @@ ssh() {
 
 case $1 in
   up) up "${@:3}" ;;
-  tls | ssh | down | inside) "$1" ;;
+  tls | ssh | down | inside | follow_owner) "$1" ;;
   *) usage ;;
 esac
