@@ -177,7 +177,8 @@ export interface ClusterKind {
    * @throws EnvironmentError naming what could not be removed
    */
   clean(options: { readonly all: boolean; readonly kept?: boolean }): Promise<CleanReport>
-  support(): Promise<readonly Support[]>
+  /** @param building first builds the images that the trials need; without them, no ability is reported */
+  support(building?: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly Support[]>
 }
 
 /** The nodes and helpers that clients connect to. */

@@ -1,15 +1,19 @@
 /**
  * Finds out which abilities this machine's kernel and engine have, by trying each in the agent's container, in
- * namespaces of its own, so that nothing is left. A refusal says what is missing and, if possible, how to get it.
+ * namespaces of its own, so that nothing is left. These trials are quick enough to precede every run;
+ * `schism doctor` also tries each fault on a node (effects.ts).
  */
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { System } from '../../plugin/system.ts'
 import { succeeds } from '../../promises.ts'
+import { explainLack } from './advice.ts'
 import type { Agent } from './agent.ts'
+import { type Controller, hasController } from './cgroups.ts'
 import { tryClock } from './clocks/trial.ts'
 import { makeJail, mountPointOf } from './disks/jail.ts'
 import { mountNew, mountOptions } from './disks/storage.ts'
+import { describeEngine, type Engine } from './engine.ts'
 import { programCommand } from './programs.ts'
 
 interface TrialContext {
@@ -49,32 +53,26 @@ const rate = [
   'tc qdisc add dev schism0 parent 1:10 tbf rate 1mbit burst 8192 latency 400ms',
 ].join(' && ')
 
-const netemOrQueue = oneOf(
-  [netem, queue],
-  'the kernel has neither netem (modprobe sch_netem) nor NFQUEUE (modprobe nfnetlink_queue xt_NFQUEUE)',
-)
+const netemOrQueue = oneOf([netem, queue], 'the kernel has neither netem nor NFQUEUE')
 
 const trafficTrials = {
-  partition: oneOf(['nft add table inet schism'], 'nf_tables is missing (modprobe nf_tables)'),
+  partition: oneOf(['nft add table inet schism'], 'nf_tables is missing'),
   loss: oneOf(
     [rule('inet', 'input', 'numgen random mod 10000 < 1 counter drop')],
-    'nf_tables lacks numgen (modprobe nft_numgen)',
+    'nf_tables lacks numgen',
   ),
   duplicate: oneOf(
     [rule('ip', 'prerouting', 'numgen random mod 10000 < 1 dup to 127.0.0.1')],
-    'nf_tables cannot duplicate (modprobe nft_dup_ipv4 nft_dup_ipv6)',
+    'nf_tables cannot duplicate',
   ),
   delay: netemOrQueue,
   reorder: netemOrQueue,
   corrupt: netemOrQueue,
-  hold: oneOf([queue], 'the kernel has no NFQUEUE (modprobe nfnetlink_queue xt_NFQUEUE)'),
-  rate: oneOf(
-    [rate],
-    'the kernel lacks htb, tbf, u32 or ifb (modprobe sch_htb sch_tbf cls_u32 ifb)',
-  ),
+  hold: oneOf([queue], 'the kernel has no NFQUEUE'),
+  rate: oneOf([rate], 'the kernel lacks htb, tbf, u32 or ifb'),
   reset: oneOf(
     ['exec "$@"'],
-    'the kernel cannot abort connections (CONFIG_INET_DIAG_DESTROY)',
+    'the kernel cannot abort connections',
     programCommand('traffic/try-reset.pl'),
   ),
 } satisfies Partial<Record<Ability, Trial>>
@@ -95,7 +93,7 @@ export const tryVolume = async (agent: Agent): Promise<true | string> => {
     if (said.startsWith('1 1 ')) return true
     return 'an ext4 that is shut down keeps what was not synced, or loses what was'
   } catch (error) {
-    return `no ext4 on a loop device (modprobe loop; a rootless engine cannot): ${messageOf(error)}`
+    return `no ext4 on a loop device: ${messageOf(error)}`
   } finally {
     await agent.run(['sh', '-c', clean]).catch(() => {})
   }
@@ -117,6 +115,11 @@ const shell =
   async ({ agent }) =>
     (await succeeds(agent.run(['sh', '-c', script]))) || refusal
 
+const controller =
+  (name: Controller): Trial =>
+  async ({ agent }) =>
+    (await hasController(agent, name)) || `the engine gives containers no control group for ${name}`
+
 const always: Trial = async () => true
 
 const changesMembers: Trial = async ({ system }) =>
@@ -128,25 +131,14 @@ const trials: Partial<Readonly<Record<Ability, Trial>>> = {
   ...trafficTrials,
   processes: always,
   signals: always,
-  freezer: shell(
-    'test -d /host/cgroup/freezer -o -f /host/cgroup/cgroup.controllers',
-    'no freezer control group is mounted (install cgroupfs-mount)',
-  ),
-  cpu: shell(
-    'test -e /host/cgroup/cpu/cpu.cfs_quota_us -o -e /host/cgroup/cpu,cpuacct/cpu.cfs_quota_us || grep -qw cpu /host/cgroup/cgroup.controllers',
-    'no control group limits processor time (CONFIG_CFS_BANDWIDTH)',
-  ),
-  memory: shell(
-    'test -e /host/cgroup/memory/memory.limit_in_bytes || grep -qw memory /host/cgroup/cgroup.controllers',
-    'no control group limits memory (boot with cgroup_enable=memory)',
-  ),
+  // Without a freezer, signals pause a node.
+  freezer: always,
+  cpu: controller('cpu'),
+  memory: controller('memory'),
   clock: ({ agent }) => tryClock(agent),
   files: ({ agent }) => tryJail(agent),
   volume: ({ agent }) => tryVolume(agent),
-  'disk-rate': shell(
-    'test -e /host/cgroup/blkio/blkio.throttle.write_bps_device || grep -qw io /host/cgroup/cgroup.controllers',
-    'no control group limits disks (CONFIG_BLK_DEV_THROTTLING)',
-  ),
+  'disk-rate': controller('io'),
   versions: async ({ system }) =>
     system === undefined || system.upgrades !== undefined
       ? true
@@ -171,7 +163,7 @@ export const tryAbility = (ability: Ability, context: TrialContext): Promise<tru
  */
 export const refuseMissing = async (
   needs: Readonly<Record<string, readonly Ability[]>>,
-  context: TrialContext,
+  context: TrialContext & { readonly engine: Engine },
 ): Promise<void> => {
   const faultOf = new Map<Ability, string>()
   for (const [fault, abilities] of Object.entries(needs).toReversed())
@@ -179,8 +171,9 @@ export const refuseMissing = async (
   await Promise.all(
     [...faultOf].map(async ([ability, fault]) => {
       const answer = await tryAbility(ability, context)
-      if (answer !== true)
-        throw new EnvironmentError(`fault ${fault} is not available here (${ability}): ${answer}`)
+      if (answer === true) return
+      const reason = explainLack(ability, answer, await describeEngine(context.engine))
+      throw new EnvironmentError(`fault ${fault} is not available here (${ability}): ${reason}`)
     }),
   )
 }

@@ -55,8 +55,8 @@ export const containerAccess = (parts: AccessParts): ContainerAccess => {
       inTurn(async () => {
         // Some trials leave files in the agent's container, and would fail a second time.
         const untried = needs.filter((need) => !tried.has(need))
-        for (const { agent } of hosts)
-          await refuseMissing({ [fault]: untried }, { agent, ...(system && { system }) })
+        for (const host of hosts)
+          await refuseMissing({ [fault]: untried }, { ...host, ...(system && { system }) })
         for (const need of untried) tried.add(need)
       }),
   }

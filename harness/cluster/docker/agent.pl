@@ -1,5 +1,6 @@
 # The program inside the agent's container. It runs commands side by side and reads what the kernel reports about
-# processes; every decision is made in the harness. Perl, because every Debian image has it.
+# processes; every decision is made in the harness. Perl, because every Debian image has it. Its argument is the id
+# of its container.
 #
 # A request is one line; an empty text is written as "-":
 #   ID run STDIN ARGUMENT...              texts in hexadecimal digits
@@ -74,8 +75,19 @@ sub finish {
   answer($job->{id}, $? & 127 ? 128 + ($? & 127) : $? >> 8, $job->{out}, $job->{err});
 }
 
-# The folders of a process' control groups, by controller; "unified" is the hierarchy of version 2.
+# The folders of the control groups that a process' container has for itself, by controller; "unified" is the hierarchy
+# of version 2. A rootless engine may leave all its containers in its own groups, which say nothing about one of them.
 sub groups {
+  my ($group, $own) = (all_groups($_[0]), all_groups('self'));
+  for my $name (keys %$group) {
+    my $path = $group->{$name};
+    my $is_private = $_[0] eq 'self' ? index($path, $ARGV[0]) >= 0 : $path ne $own->{$name};
+    delete $group->{$name} unless $is_private && $path =~ /[0-9a-f]{64}/;
+  }
+  return $group;
+}
+
+sub all_groups {
   my %group;
   for (split /\n/, slurp("/proc/$_[0]/cgroup")) {
     my (undef, $names, $path) = split /:/, $_, 3;

@@ -10,12 +10,15 @@
 import type Docker from 'dockerode'
 import { EnvironmentError } from '../../errors.ts'
 import { type Channel, openChannel } from './channel.ts'
-import { attempt, type Engine } from './engine.ts'
+import { attempt, describeEngine, type Engine, type EngineInfo } from './engine.ts'
 import { type Labels, labelOf } from './labels.ts'
 import { type Memory, memoryOf } from './memory.ts'
+import { createAgentOnPodman, createWithVolumes } from './podman.ts'
 import { programCommand, readProgram } from './programs.ts'
 
 export interface Agent {
+  /** The full id of its container. */
+  readonly containerId: string
   /** Runs a command in the agent's container and returns its output. @throws EnvironmentError when it fails */
   run(argv: readonly string[], stdin?: string): Promise<string>
   /** The same, for a task that users should see instead of the command. @throws EnvironmentError "cannot <task>: <its output>" */
@@ -28,8 +31,8 @@ export interface Agent {
   observe(pid: number): Promise<ProcessReading | undefined>
   /** All processes in the pid namespace of this one. A process chooses its own `command`. */
   listProcesses(pid: number): Promise<readonly { readonly pid: number; readonly command: string }[]>
-  /** Files of a process' control groups, named `CONTROLLER/FILE`, as lines `CONTROLLER FILE LINE`. */
-  readGroups(pid: number, files: readonly string[]): Promise<string>
+  /** Files of the control groups of a process' container, named `CONTROLLER/FILE`, as lines `CONTROLLER FILE LINE`. */
+  readGroups(pid: number | 'self', files: readonly string[]): Promise<string>
   readonly memory: Memory
   /** Aborts when the connection has broken and cannot be opened again. */
   readonly gone: AbortSignal
@@ -71,8 +74,13 @@ const capabilities = [
   'SYS_CHROOT',
 ]
 
-const hostConfig = ({ CapAdd, ...storage }: AgentStorage): Docker.HostConfig => ({
+const hostConfig = (
+  { CapAdd, DeviceCgroupRules, ...storage }: AgentStorage,
+  { isRootless, product }: EngineInfo,
+): Docker.HostConfig => ({
   ...storage,
+  // A rootless engine may refuse the whole container for these. Without them, a trial says which faults are missing.
+  ...(DeviceCgroupRules && !isRootless && { DeviceCgroupRules }),
   PidMode: 'host',
   NetworkMode: 'none',
   // In a namespace of its own the agent would not see the nodes' control groups. dockerode's types lack this field.
@@ -81,7 +89,11 @@ const hostConfig = ({ CapAdd, ...storage }: AgentStorage): Docker.HostConfig => 
   CapAdd: [...capabilities, ...CapAdd],
   // The default profiles of distributions forbid what these capabilities are for.
   SecurityOpt: ['apparmor=unconfined', 'label=disable'],
-  Binds: ['/sys/fs/cgroup:/host/cgroup:ro'],
+  Binds: [
+    '/sys/fs/cgroup:/host/cgroup:ro',
+    // Without root, a new /proc cannot be mounted for the host's processes. Docker tries that before version 23.
+    ...(isRootless && product === 'Docker' ? ['/proc:/proc'] : []),
+  ],
 })
 
 /** Starts the agent's container and opens its channel. */
@@ -95,17 +107,22 @@ export const startAgent = async (
   },
 ): Promise<Agent> => {
   const { name, image, labels, storage } = options
-  await attempt(`start the agent ${name}`, async () => {
-    const container = await engine.createContainer({
+  const info = await describeEngine(engine)
+  const config = hostConfig(storage, info)
+  const hasDevices = config.DeviceCgroupRules !== undefined
+  const create = info.product === 'Podman' && hasDevices ? createAgentOnPodman : createWithVolumes
+  const id = await attempt(`start the agent ${name}`, async () => {
+    const container = await create(engine, {
       name,
       Image: image,
       Cmd: ['sleep', 'infinity'],
       Labels: { ...labels, [labelOf.agent]: 'true' },
-      HostConfig: { ...hostConfig(storage), Init: true, LogConfig: { Type: 'none', Config: {} } },
+      HostConfig: { ...config, LogConfig: { Type: 'none', Config: {} } },
     })
     await container.start()
+    return container.id
   })
-  const agent = new AgentChannel(engine, name)
+  const agent = new AgentChannel(engine, name, id)
   // A container that lacks something fails here, and not during the run.
   await agent.run(['true'])
   return agent
@@ -125,6 +142,7 @@ interface Answer {
 }
 
 class AgentChannel implements Agent {
+  readonly containerId: string
   readonly #engine: Engine
   readonly #container: string
   readonly #pending = new Map<number, Request>()
@@ -142,7 +160,8 @@ class AgentChannel implements Agent {
     throw new EnvironmentError(`${text.split(' ')[0]}: ${answer.err || answer.out}`)
   })
 
-  constructor(engine: Engine, container: string) {
+  constructor(engine: Engine, container: string, containerId: string) {
+    this.containerId = containerId
     this.#engine = engine
     this.#container = container
   }
@@ -191,7 +210,7 @@ class AgentChannel implements Agent {
     }))
   }
 
-  async readGroups(pid: number, files: readonly string[]): Promise<string> {
+  async readGroups(pid: number | 'self', files: readonly string[]): Promise<string> {
     return (await this.#request(`groups ${pid} ${files.join(' ')}`)).out
   }
 
@@ -238,7 +257,8 @@ class AgentChannel implements Agent {
 
   #open(): Promise<Channel> {
     this.#unread = ''
-    return openChannel(this.#engine, this.#container, ['perl', '-e', agentProgram()], {
+    const argv = ['perl', '-e', agentProgram(), this.containerId]
+    return openChannel(this.#engine, this.#container, argv, {
       onOutput: (bytes) => this.#read(bytes.toString()),
       onErrorOutput: (text) => {
         this.#complaint = text.trim()

@@ -261,6 +261,7 @@ const nodeOf = (engine: Engine, container: Inspected): DockerNode => {
     earlier: [],
     addresses: findAddresses(container)?.own ?? LOOPBACK,
     networkPid: info.State.Pid,
+    isAttached: true,
     // Without a data folder, nothing can delete or damage its files.
     dataFolder: undefined,
     // dockerode's types lack this field.

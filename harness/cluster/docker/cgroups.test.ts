@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { showsController } from './cgroups.ts'
 import { cpuUse, parseReadings } from './resources.ts'
 
 it('numbers of control groups are read by file and name, in both versions', () => {
@@ -28,4 +29,17 @@ it.each([
 ])('a limit of processor time is read from %j', (text, cores) => {
   const limit = cores === undefined ? {} : { limitCores: cores }
   expect(cpuUse(parseReadings(text))).toEqual({ throttled: 3, ...limit })
+})
+
+it.each([
+  ['', []],
+  ['freezer freezer.state THAWED\nblkio blkio.throttle.io_serviced Total 0', ['freezer', 'io']],
+  [
+    'unified cgroup.freeze 0\nunified memory.max max\nunified cgroup.controllers memory pids',
+    ['freezer', 'memory'],
+  ],
+  ['unified cpu.max max 100000\nunified cgroup.controllers cpu io', ['cpu', 'io']],
+])('a container with the readings %j has the controllers %j', (readings, controllers) => {
+  const all = ['freezer', 'cpu', 'memory', 'io'] as const
+  expect(all.filter((one) => showsController(readings, one))).toEqual(controllers)
 })

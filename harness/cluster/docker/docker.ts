@@ -54,7 +54,7 @@ export const dockerCluster: ClusterKind = {
     const engine = openEngine()
     return { ...(await clean(engine, options)), images: await removeOldImages(engine) }
   },
-  support: () => support(openEngine()),
+  support: (building) => support(openEngine(), building),
 }
 
 /** A failure is only a warning: it must not stop this run. */
@@ -204,7 +204,7 @@ const startAbleAgent = async (
     storage: agentStorage(storage, volumes, labels),
   })
   try {
-    await refuseMissing(needs, { agent, system })
+    await refuseMissing(needs, { engine, agent, system })
   } catch (error) {
     agent.close()
     throw error
@@ -217,7 +217,7 @@ const factsOf = (
   images: readonly PreparedImage[],
   subnet: Subnet,
 ): Readonly<Record<string, string>> => ({
-  engine: `docker ${info.version}`,
+  engine: `${info.product.toLowerCase()} ${info.version}`,
   'engine api': info.api,
   kernel: info.kernel,
   system: info.system,

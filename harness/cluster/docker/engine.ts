@@ -18,6 +18,10 @@ export interface EngineInfo {
   readonly system: string
   readonly storage: string
   readonly cgroup: string
+  /** The name of its host. */
+  readonly host: string
+  readonly product: 'Docker' | 'Podman'
+  readonly isRootless: boolean
 }
 
 const require = createRequire(import.meta.url)
@@ -70,8 +74,17 @@ export const whyNoEngine = (): Promise<string | undefined> =>
 
 const DESCRIBE_WITHIN_MS = 120_000
 
-/** @throws EnvironmentError that says how to get an engine, if none answers */
-export const describeEngine = async (engine: Engine): Promise<EngineInfo> => {
+const described = new WeakMap<Engine, Promise<EngineInfo>>()
+
+/** Asks once for each client. @throws EnvironmentError that says how to get an engine, if none answers */
+export const describeEngine = (engine: Engine): Promise<EngineInfo> => {
+  const info = described.get(engine) ?? askAboutEngine(engine)
+  described.set(engine, info)
+  info.catch(() => described.delete(engine))
+  return info
+}
+
+const askAboutEngine = async (engine: Engine): Promise<EngineInfo> => {
   // An engine that is stuck may still answer a ping. dockerode's types lack this argument.
   const limit = [{ abortSignal: AbortSignal.timeout(DESCRIBE_WITHIN_MS) }] as unknown as []
   const [version, info] = await attempt('ask the Docker engine for its version', () =>
@@ -90,6 +103,9 @@ export const describeEngine = async (engine: Engine): Promise<EngineInfo> => {
     system: String(info.OperatingSystem),
     storage: String(info.Driver),
     cgroup: `v${String(info.CgroupVersion ?? '1')}`,
+    host: String(info.Name),
+    product: version.Components?.some(({ Name }) => Name === 'Podman Engine') ? 'Podman' : 'Docker',
+    isRootless: String(info.SecurityOptions).includes('name=rootless'),
   }
 }
 
@@ -97,9 +113,15 @@ export const describeEngine = async (engine: Engine): Promise<EngineInfo> => {
 interface EngineFailure {
   readonly statusCode?: number
   readonly code?: string
-  readonly json?: { readonly message?: string }
+  readonly json?: { readonly message?: string; readonly cause?: string }
 }
 const detailsOf = (error: unknown): EngineFailure => Object(error)
+
+/** Podman reports an internal error where Docker reports a conflict, such as for killing a container that has ended. */
+const statusOf = (error: unknown): number => {
+  const { statusCode = 0, json } = detailsOf(error)
+  return json?.cause === 'container state improper' ? 409 : statusCode
+}
 
 /** Why an engine call failed, on one line. */
 export const reasonOf = (error: unknown): string => {
@@ -135,7 +157,7 @@ export async function attempt<T>(
     return await call()
   } catch (error) {
     if (error instanceof EnvironmentError || error instanceof UsageError) throw error
-    if (tolerate.includes(detailsOf(error).statusCode ?? 0)) return undefined
+    if (tolerate.includes(statusOf(error))) return undefined
     throw new EnvironmentError(whyUnreachable(error) ?? `cannot ${what}: ${reasonOf(error)}`)
   }
 }

@@ -1,12 +1,14 @@
 /**
  * Follows what the nodes print. The engine's stream of a container ends with its process, so it is reopened as long as
- * there is a listener. Each line carries the engine's time, by which repeated lines are recognized.
+ * there is a listener. The engine then repeats the lines of the last second, which are recognized by counting: Podman's
+ * times have no fractions.
  */
-import { PassThrough } from 'node:stream'
+import { PassThrough, Writable } from 'node:stream'
 import { milliseconds, realClock, sleep, wallTime } from '../../clock.ts'
 import type { Logs, PrintedLine } from '../../plugin/capabilities/logs.ts'
 import { settleAll, succeeds } from '../../promises.ts'
 import { attempt, type Engine } from './engine.ts'
+import { innerTimeRemover } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
 /** Between two attempts to open the log of a node that is down. */
@@ -26,8 +28,13 @@ export const nodeLogs = (nodes: readonly DockerNode[]): Logs => ({
 })
 
 class Follower {
-  /** The time of the last line, in the engine's format, to the ns. */
-  private last = wallTime().toISOString().replace('Z', '000000Z')
+  /** Since 1970, in s, as is `second`. */
+  private readonly start = wallTime().getTime() / 1000
+  /** The second of the last line, and how many lines of it were heard. */
+  private second = Math.floor(this.start)
+  private heard = 0
+  /** How many of those the current stream has yet to repeat. */
+  private repeats = 0
 
   constructor(
     private readonly engine: Engine,
@@ -41,12 +48,20 @@ class Follower {
     const stream = await this.stream()
     const output = new PassThrough().setEncoding('utf8')
     let unread = ''
+    this.repeats = this.heard
     output.on('data', (text: string) => {
       const lines = (unread + text).split('\n')
       unread = lines.pop()!.slice(0, LONGEST_LINE)
       for (const line of lines) this.hear(line)
     })
-    this.engine.modem.demuxStream(stream, output, output)
+    const withoutInnerTime = innerTimeRemover()
+    const frames = new Writable({
+      write: (payload: Buffer, _, done) => {
+        output.write(withoutInnerTime(payload))
+        done()
+      },
+    })
+    this.engine.modem.demuxStream(stream, frames, frames)
     const destroy = (): void => void stream.destroy()
     this.signal.addEventListener('abort', destroy)
     stream.on('error', destroy).on('close', () => {
@@ -65,8 +80,7 @@ class Follower {
   }
 
   private async stream(): Promise<NodeJS.ReadableStream & { destroy(): void }> {
-    // In whole seconds: some lines come twice, and are recognized by their time.
-    const since = Math.floor(new Date(this.last).getTime() / 1000)
+    const since = Math.max(this.start, this.second)
     const stream = await attempt(`follow the log of ${this.node.name}`, () =>
       this.engine
         .getContainer(this.node.container)
@@ -77,9 +91,15 @@ class Follower {
 
   private hear(line: string): void {
     const cut = line.indexOf(' ')
-    const time = line.slice(0, cut)
-    if (this.signal.aborted || cut === -1 || time <= this.last) return
-    this.last = time
+    const second = Math.floor(Date.parse(line.slice(0, cut)) / 1000)
+    if (this.signal.aborted || cut === -1 || !(second >= this.second)) return
+    if (second > this.second) {
+      this.second = second
+      this.heard = 0
+      this.repeats = 0
+    }
+    if (this.repeats-- > 0) return
+    this.heard++
     this.listen({ node: this.node.name, text: line.slice(cut + 1) })
   }
 }

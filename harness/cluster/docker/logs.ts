@@ -8,6 +8,7 @@ import { settleAll } from '../../promises.ts'
 import { SEARCHED_LINES } from '../logged-error.ts'
 import { attempt, type Engine } from './engine.ts'
 import type { DockerNode } from './node.ts'
+import { isPodman } from './podman.ts'
 
 /** Writes `<node>.log` for each node. @param since leaves out what was printed before */
 export const saveLogs = async (
@@ -37,13 +38,27 @@ async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGener
       statusCodes: { 200: true, 404: 'no such container', 500: 'server error' },
     }
     const framed = await promisify(node.engine.modem.dial.bind(node.engine.modem))(request)
+    const withoutInnerTime = innerTimeRemover()
     let rest = Buffer.alloc(0)
     for await (const chunk of framed as AsyncIterable<Buffer>) {
       rest = Buffer.concat([rest, chunk])
       const end = findLastFrameEnd(rest)
-      yield joinFrames(rest.subarray(0, end))
+      yield Buffer.concat(splitFrames(rest.subarray(0, end)).map(withoutInnerTime))
       rest = rest.subarray(end)
     }
+  }
+}
+
+/**
+ * Each frame of a log starts with a time. Podman sends a frame for each write, so a line that was written in pieces,
+ * such as Go's panic, would have times in its middle. The returned function must get all frames, in order.
+ */
+export const innerTimeRemover = (): ((payload: Buffer) => Buffer) => {
+  let isInLine = false
+  return (payload) => {
+    const kept = isInLine ? payload.subarray(payload.indexOf(' ') + 1) : payload
+    isInLine = payload.at(-1) !== 0x0a
+    return kept
   }
 }
 
@@ -67,27 +82,44 @@ export const readOutput = async (node: DockerNode, since: Date): Promise<readonl
   return (await readLog(node.engine, node, options)).toString('utf8').split('\n')
 }
 
-const readLog = (
+const readLog = async (
   engine: Engine,
   { name, container }: Pick<DockerNode, 'name' | 'container'>,
-  options: { readonly tail?: number; readonly timestamps?: boolean; readonly since?: number },
+  {
+    tail,
+    ...options
+  }: { readonly tail: number; readonly timestamps: boolean; readonly since?: number },
 ): Promise<Buffer> => {
-  const all = { stdout: true, stderr: true, timestamps: true, follow: false as const }
-  return attempt(`read the log of ${name}`, async () =>
-    joinFrames(await engine.getContainer(container).logs({ ...all, ...options })),
+  const all = { stdout: true, stderr: true, follow: false as const, ...options }
+  // With `tail`, Podman joins the pieces of a line in reverse order.
+  const query = (await isPodman(engine)) ? all : { ...all, tail }
+  const log = await attempt(`read the log of ${name}`, async () =>
+    joinFrames(await engine.getContainer(container).logs(query)),
   )
+  return keepLastLines(log, tail)
+}
+
+const keepLastLines = (log: Buffer, lines: number): Buffer => {
+  let end = log.length - 1
+  for (let kept = 0; kept < lines; kept++) {
+    end = end > 0 ? log.lastIndexOf('\n', end - 1) : -1
+    if (end < 0) return log
+  }
+  return log.subarray(end + 1)
 }
 
 /**
  * The engine sends both outputs in frames: 8 bytes (stream, 3 zeros, length) and a payload. Returns all payloads in
  * their order; the last frame may be truncated.
  */
-export const joinFrames = (framed: Buffer): Buffer => {
+export const joinFrames = (framed: Buffer): Buffer => Buffer.concat(splitFrames(framed))
+
+const splitFrames = (framed: Buffer): readonly Buffer[] => {
   const payloads: Buffer[] = []
   for (let at = 0; at + 8 <= framed.length; ) {
     const end = at + 8 + framed.readUInt32BE(at + 4)
     payloads.push(framed.subarray(at + 8, end))
     at = end
   }
-  return Buffer.concat(payloads)
+  return payloads
 }

@@ -23,7 +23,7 @@ export interface Mapped {
 }
 
 export interface Scanned extends Mapped {
-  /** The full id of the container that it runs in. */
+  /** The container that it runs in, as the request named it. */
   readonly container: string
   /** Its command's name, as the kernel keeps it: 15 characters. */
   readonly name: string
@@ -37,7 +37,7 @@ export type Outcomes = ReadonlyMap<number, string>
 export interface Memory {
   /** The agent's own vDSO, which is unpatched. */
   vdso(): Promise<Buffer>
-  /** The processes whose bytes in the ranges differ from the given ones. @param containers full id → bytes */
+  /** The processes whose bytes in the ranges differ from the given ones. @param containers container → bytes */
   scan(
     ranges: readonly Range[],
     containers: ReadonlyMap<string, Buffer | undefined>,

@@ -10,8 +10,9 @@ import type { Peer } from '../../plugin/members.ts'
 import { settleAll } from '../../promises.ts'
 import type { Agent } from './agent.ts'
 import { mountOptions, prepareVolume, type Storage, type VolumeOptions } from './disks/storage.ts'
-import { attempt, type Engine } from './engine.ts'
+import { attempt, describeEngine, type Engine } from './engine.ts'
 import { type Labels, labelOf } from './labels.ts'
+import { createWithVolumes, isPodman } from './podman.ts'
 import type { Addresses, Subnet } from './subnet.ts'
 import type { Uploads } from './uploads.ts'
 
@@ -35,10 +36,16 @@ const hostSettings = (settings: ContainerSettings): HostConfig => {
   }
 }
 
-const networkSettings = ({ hosts = [], sysctls = {} }: ContainerSettings): HostConfig => ({
-  ExtraHosts: [...hosts],
-  Sysctls: { ...sysctls },
-})
+const networkSettings = async (engine: Engine, request: NodeRequest): Promise<HostConfig> => {
+  const { hosts = [], sysctls = {} } = request.spec.settings ?? {}
+  const { product, isRootless } = await describeEngine(engine)
+  // The agent measures links with ping sockets, which only Docker as root always allows.
+  const ping = product === 'Podman' || isRootless ? { 'net.ipv4.ping_group_range': '0 0' } : {}
+  return {
+    ExtraHosts: [...hosts, ...(product === 'Podman' ? listHosts(request) : [])],
+    Sysctls: { ...ping, ...sysctls },
+  }
+}
 
 export interface NodeRequest {
   readonly runId: string
@@ -52,6 +59,8 @@ export interface NodeRequest {
   readonly agent: Promise<Agent>
   readonly storage: Storage
   readonly uploads: Uploads
+  /** All containers of the run, with their addresses. */
+  readonly peers: readonly Peer[]
 }
 
 export interface DockerNode {
@@ -66,6 +75,8 @@ export interface DockerNode {
   readonly addresses: Addresses
   /** The host pid of the holder, which owns the network namespace. */
   readonly networkPid: number
+  /** The user started it, so it has no holder and `networkPid` is its own first process. */
+  readonly isAttached?: true
   /** Undefined if it has no volume of its own. */
   readonly dataFolder: string | undefined
   readonly stopSignal: string
@@ -87,8 +98,9 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
   const { peer, addresses } = request
   const container = containerName(request.runId, peer.name)
   const holder = `${container}-net`
+  const created = await createHolder(engine, holder, request)
   const [networkPid, prepared] = await settleAll([
-    startHolder(engine, holder, request),
+    startHolder(created, peer.name),
     prepareNode(engine, container, holder, request),
   ] as const)
   await closeWaysOut(await request.agent, networkPid)
@@ -113,12 +125,28 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
 const closeWaysOut = (agent: Agent, networkPid: number): Promise<string> =>
   agent.runIn(networkPid, ['sh', '-c', 'ip -4 route flush default && ip -6 route flush default'])
 
-const startHolder = (engine: Engine, name: string, request: NodeRequest): Promise<number> =>
-  attempt(`start the holder of ${request.peer.name}`, async () => {
+const startHolder = (holder: Container, node: string): Promise<number> =>
+  attempt(`start the holder of ${node}`, async () => {
+    await holder.start()
+    return (await holder.inspect()).State.Pid
+  })
+
+/**
+ * Podman's name server is optional, and answers from the address of the clients, which faults cut off. Podman also
+ * copies the host's own /etc/hosts, in which `n1` may be another machine. Entries of ours come before those.
+ */
+const listHosts = ({ peer, peers, spec }: NodeRequest): string[] => {
+  const { hostname = peer.name } = spec.settings ?? {}
+  const others = peers.filter(({ name }) => name !== hostname)
+  return [`${hostname}:${peer.address}`, ...others.map(({ name, address }) => `${name}:${address}`)]
+}
+
+const createHolder = (engine: Engine, name: string, request: NodeRequest): Promise<Container> =>
+  attempt(`create the holder of ${request.peer.name}`, async () => {
     const { peer, subnet, addresses, labels } = request
     const { settings = {} } = request.spec
     const { hostname = peer.name, domain, aliases = [] } = settings
-    const container = await engine.createContainer({
+    return engine.createContainer({
       name,
       Image: request.agentImage,
       Cmd: ['sleep', 'infinity'],
@@ -130,7 +158,7 @@ const startHolder = (engine: Engine, name: string, request: NodeRequest): Promis
         CapDrop: ['ALL'],
         NetworkMode: subnet.name,
         LogConfig: { Type: 'none', Config: {} },
-        ...networkSettings(settings),
+        ...(await networkSettings(engine, request)),
       },
       NetworkingConfig: {
         EndpointsConfig: {
@@ -144,11 +172,9 @@ const startHolder = (engine: Engine, name: string, request: NodeRequest): Promis
         },
       },
     })
-    await container.start()
-    return (await container.inspect()).State.Pid
   })
 
-/** Creates the node's container while the holder starts: the engine needs the holder only when the node starts. */
+/** Creates the node's container while the holder starts: it has to run only when the node starts. */
 const prepareNode = async (
   engine: Engine,
   name: string,
@@ -195,7 +221,7 @@ const createContainer = (
     const { dataFolder, settings = {} } = spec
     const local = await uploads.provide(spec)
     const nodeLabels = { ...labels, [labelOf.member]: peer.name }
-    const container = await engine.createContainer({
+    const container = await createWithVolumes(engine, {
       name,
       Image: image,
       ...programOf(spec),
@@ -207,6 +233,8 @@ const createContainer = (
       HostConfig: {
         ...hostSettings(settings),
         NetworkMode: `container:${holder}`,
+        // Docker passes the holder's host name on with its network, and refuses this setting.
+        ...((await isPodman(engine)) && { UTSMode: `container:${holder}` }),
         Mounts: [
           ...(dataFolder === undefined ? [] : [mountOf(name, dataFolder, nodeLabels, volume)]),
           ...(settings.volumes ?? []).map((shared) =>

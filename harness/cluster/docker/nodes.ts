@@ -164,7 +164,8 @@ const isHealthy = async (
 ): Promise<boolean> => {
   if (settings?.health !== undefined)
     return (await runCommand(engine, container, settings.health)).exitCode === 0
-  if (status === undefined)
+  // Podman reports an empty status where Docker reports none.
+  if (!status)
     throw new EnvironmentError(
       `a service waits until ${name} is healthy, but ${name} has no healthcheck`,
     )

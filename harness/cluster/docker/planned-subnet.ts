@@ -11,7 +11,7 @@ import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
 import { type Engine, reasonOf } from './engine.ts'
 import { type Labels, labelOf } from './labels.ts'
-import { createNetwork, createSubnet, type Subnet } from './subnet.ts'
+import { createNetwork, createSubnet, isOverlap, type Subnet } from './subnet.ts'
 
 const betweenTriesMs = 1000
 
@@ -43,7 +43,7 @@ export const subnetOf = async (engine: Engine, asked: SubnetRequest): Promise<Su
       return subnet
     } catch (error) {
       const reason = reasonOf(error)
-      if (!/overlap|conflict/i.test(reason))
+      if (!isOverlap(reason))
         throw new EnvironmentError(`cannot create network ${name} on ${subnet.ipv4}: ${reason}`)
       const taker = await findTaker(engine, subnet)
       if (taker?.isRun !== true) {

@@ -9,11 +9,14 @@ import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Ending, NodeProcess, Processes } from '../../plugin/capabilities/processes.ts'
 import { findNode } from '../cluster.ts'
 import type { Agent } from './agent.ts'
+import { hasController } from './cgroups.ts'
 import { inspectNode, onNodes, pidOf } from './containers.ts'
 import { attempt, type Engine } from './engine.ts'
 import type { ExitWatcher } from './exits.ts'
+import { restoreLimits } from './limits.ts'
 import { joinFrames, lastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
+import { SignalFreezer } from './signal-freezer.ts'
 
 /**
  * Runs `find` on everything in the data folder of a node that does not run, except a file system's lost+found. A helper
@@ -78,39 +81,46 @@ export const nodeProcesses = (
 ): Processes => {
   const onEach = onNodes(nodes)
   const container = (node: DockerNode) => engine.getContainer(node.container)
+  const signals = new SignalFreezer({
+    list: async (name) => listProcesses(agent, await pidOf(findNode(nodes, name))),
+    signal: async (pids, signal) => {
+      await Promise.all(pids.map((pid) => signalProcess(agent, pid, signal)))
+    },
+  })
+  const resume = async (node: DockerNode): Promise<void> => {
+    await signals.resume([node.name])
+    // For a node that is not paused, the engine reports an internal error.
+    if ((await inspectNode(node)).State.Paused)
+      await attempt(`resume ${node.name}`, () => container(node).unpause(), alreadySo)
+  }
+  const stop = (node: DockerNode, graceMs: number) =>
+    exits.whileEnding(node, 'stop', () => terminate(engine, node, graceMs, resume))
 
   return {
     kill: (names) =>
       onEach(names, (node) => exits.whileEnding(node, 'kill', () => kill(engine, node))),
     terminate: (names, graceMs) =>
-      Promise.all(
-        names
-          .map((name) => findNode(nodes, name))
-          .map((node) => exits.whileEnding(node, 'stop', () => terminate(engine, node, graceMs))),
-      ),
+      Promise.all(names.map((name) => stop(findNode(nodes, name), graceMs))),
     start: (names) => onEach(names, (node) => start(engine, node, exits)),
-    pause: (names) =>
-      onEach(names, (node) =>
-        attempt(`pause ${node.name}`, () => freeze(container(node)), alreadySo),
-      ),
-    resume: (names) =>
-      onEach(names, async (node) => {
-        // For a node that is not paused, the engine reports an internal error.
-        if ((await inspectNode(node)).State.Paused)
-          await attempt(`resume ${node.name}`, () => container(node).unpause(), alreadySo)
-      }),
+    pause: async (names) => {
+      if (await hasController(agent, 'freezer'))
+        await onEach(names, (node) =>
+          attempt(`pause ${node.name}`, () => freeze(container(node)), alreadySo),
+        )
+      else await signals.pause(names)
+    },
+    resume: (names) => onEach(names, resume),
     state: async (name) => {
       const pid = await pidOf(findNode(nodes, name))
       // The engine knows the process; the kernel knows whether it lives, runs and works.
       const reading = pid > 0 ? await agent.observe(pid) : undefined
       if (reading === undefined || 'ZX'.includes(reading.state))
         return { state: 'gone', pid: undefined, cpuNs: undefined }
-      return { state: reading.isFrozen ? 'paused' : 'running', pid, cpuNs: reading.cpuNs }
+      const isFrozen = reading.isFrozen || (reading.state === 'T' && signals.holds(name, pid))
+      return { state: isFrozen ? 'paused' : 'running', pid, cpuNs: reading.cpuNs }
     },
-    list: async (name) => listProcesses(agent, await pidOf(findNode(nodes, name))),
-    signal: async (pids, signal) => {
-      await Promise.all(pids.map((pid) => signalProcess(agent, pid, signal)))
-    },
+    list: (name) => signals.list(name),
+    signal: (pids, signal) => signals.signal(pids, signal),
     wipe: (names) =>
       onEach(names, async (node) => {
         if ((await inspectNode(node)).State.Running)
@@ -129,8 +139,13 @@ const kill = async (engine: Engine, node: DockerNode): Promise<void> => {
   await attempt(task, () => container.wait({ condition: 'not-running' }))
 }
 
-/** The engine thaws a frozen node, so that it receives the signal. */
-const terminate = async (engine: Engine, node: DockerNode, graceMs: number): Promise<Ending> => {
+/** @param resume thaws a frozen node, so that it receives the signal; only Docker does that by itself */
+const terminate = async (
+  engine: Engine,
+  node: DockerNode,
+  graceMs: number,
+  resume: (node: DockerNode) => Promise<void>,
+): Promise<Ending> => {
   const container = engine.getContainer(node.container)
   const begun = monotonicMs()
   const ended = (by: Ending['by']): Ending => ({
@@ -141,6 +156,7 @@ const terminate = async (engine: Engine, node: DockerNode, graceMs: number): Pro
   if (!(await inspectNode(node)).State.Running) return ended('was gone')
   const task = `stop ${node.name}`
   await attempt(task, () => container.kill({ signal: node.stopSignal }), alreadySo)
+  await resume(node)
   const patience = new AbortController()
   const first = await Promise.race([
     attempt(task, () => container.wait({ condition: 'not-running' })).then(() => 'itself' as const),
@@ -157,7 +173,7 @@ const start = async (engine: Engine, node: DockerNode, exits: ExitWatcher): Prom
     node,
     async () => (await attempt(`start ${node.name}`, request, alreadySo)) ?? false,
   )
-  if ((await inspectNode(node)).State.Running) return
+  if ((await inspectNode(node)).State.Running) return restoreLimits(node)
   const lines = await lastLines(node, 5)
   throw new EnvironmentError(`${node.name} ended as soon as it started: ${lines.join('; ')}`)
 }

@@ -20,7 +20,8 @@ it.each(programs)(
 it("clocks are shifted in a container's processes only, also where the engine does not manage a hierarchy", () =>
   withTempFolder(async (root) => {
     const [agent, node] = ['a'.repeat(64), 'b'.repeat(64)]
-    for (const [group, pids] of Object.entries({ misc: '1 2 7', [`cpu/${node}`]: '7' })) {
+    const groups = { misc: '1 2 7', [`cpu/${agent}`]: '2', [`cpu/${node}`]: '7' }
+    for (const [group, pids] of Object.entries(groups)) {
       mkdirSync(join(root, group), { recursive: true })
       writeFileSync(join(root, group, 'cgroup.procs'), pids)
     }

@@ -19,6 +19,7 @@ import { baseImageOf } from './dockerfile.ts'
 import { attempt, type Engine, engineAddress } from './engine.ts'
 import { controllerOf, type Labels, labelOf } from './labels.ts'
 import { findAbandonedRuns, keyOfRun, type Owned } from './leftovers.ts'
+import { isPodman } from './podman.ts'
 import { openOtherEngines } from './swarm.ts'
 import { cleanTempFolders } from './temp-folder.ts'
 
@@ -148,7 +149,9 @@ export const removeLabelled = async (
     const chosen = things.filter(({ labels }) => select(labels))
     const prepare = () => Promise.all(chosen.map((thing) => thing.prepare?.()))
     await succeeds(withDeadline(realClock(), PREPARE_MS, prepare, () => new Error('too slow')))
-    const results = await Promise.allSettled(chosen.map((thing) => thing.remove()))
+    const first = await Promise.all(chosen.map((thing) => succeeds(thing.remove())))
+    // Podman removes a holder only after the container that has joined it.
+    const results = await Promise.allSettled(chosen.map((thing, n) => first[n] || thing.remove()))
     for (const result of results)
       if (result.status === 'rejected') problems.push(messageOf(result.reason))
     return chosen.filter((_, n) => results[n]!.status === 'fulfilled').map(({ name }) => name)
@@ -212,6 +215,8 @@ const listContainers = async (engine: Engine): Promise<readonly LabelledThing[]>
       if (State === 'paused')
         await attempt(`resume ${name}`, () => container.unpause(), goneAlready)
       const what = `remove container ${name}`
+      // Podman would first ask it to stop, and wait for ten seconds.
+      if (await isPodman(engine)) await succeeds(container.stop({ t: 0 }))
       await attempt(what, () => container.remove({ force: true, v: true }), goneAlready)
     }
     const thing = { id: Id, name, labels: Labels, createdMs: Created * 1000, remove }

@@ -12,7 +12,8 @@ import { findNode } from '../cluster.ts'
 import type { Agent } from './agent.ts'
 import { runCommand } from './channel.ts'
 import { inspectNode, onNodes, pidOf } from './containers.ts'
-import { attempt, type Engine } from './engine.ts'
+import type { Engine } from './engine.ts'
+import { readLimits, setLimits } from './limits.ts'
 import type { DockerNode } from './node.ts'
 import { processesBeside } from './processes.ts'
 
@@ -35,8 +36,6 @@ export const nodeResources = (
   const find = (name: string) => findNode(nodes, name)
   const onEach = onNodes(nodes)
   const all = nodes.map(({ name }) => name)
-  const update = (node: DockerNode, change: object) =>
-    attempt(`limit ${node.name}`, () => engine.getContainer(node.container).update(change))
   const readings = async (name: string, wanted: readonly string[]) => {
     const pid = await pidOf(find(name))
     if (pid <= 0) return undefined
@@ -50,7 +49,7 @@ export const nodeResources = (
         const cores = limits[node.name]!
         const period = cores * PERIOD_US < LEAST_QUOTA_US ? LONG_PERIOD_US : PERIOD_US
         const quota = Math.max(LEAST_QUOTA_US, Math.round(cores * period))
-        return update(node, { CpuPeriod: period, CpuQuota: quota })
+        return setLimits(node, { CpuPeriod: period, CpuQuota: quota })
       }),
     cpu: async (name) => {
       const read = await readings(name, cpuFiles)
@@ -58,14 +57,14 @@ export const nodeResources = (
     },
     liftCpu: () =>
       onEach(all, async (node) => {
-        if (((await inspectNode(node)).HostConfig.CpuQuota ?? 0) > 0)
-          await update(node, { CpuPeriod: PERIOD_US, CpuQuota: -1 })
+        if (((await readLimits(node)).CpuQuota ?? 0) > 0)
+          await setLimits(node, { CpuPeriod: PERIOD_US, CpuQuota: -1 })
       }),
 
     limitMemory: (limits) =>
       onEach(Object.keys(limits), (node) => {
         const bytes = Math.max(LEAST_BYTES, Math.round(limits[node.name]!))
-        return update(node, { Memory: bytes, MemorySwap: bytes })
+        return setLimits(node, { Memory: bytes, MemorySwap: bytes })
       }),
     exhaustMemory: (names) => onEach(names, (node) => exhaust(engine, node)),
     memory: async (name) => {
@@ -82,11 +81,11 @@ export const nodeResources = (
     },
     liftMemory: () =>
       onEach(all, async (node) => {
-        const { HostConfig, State } = await inspectNode(node)
-        const { Memory = 0 } = HostConfig
+        const { Memory = 0 } = await readLimits(node)
         if (Memory === 0 || Memory >= UNLIMITED_BYTES) return
-        await update(node, { Memory: UNLIMITED_BYTES, MemorySwap: UNLIMITED_BYTES })
-        if (State.Pid > 0) await removeBallast(agent, State.Pid)
+        await setLimits(node, { Memory: UNLIMITED_BYTES, MemorySwap: UNLIMITED_BYTES })
+        const pid = await pidOf(node)
+        if (pid > 0) await removeBallast(agent, pid)
       }),
 
     ...openFiles(engine, agent, nodes),

@@ -23,6 +23,7 @@ import { readOutput, saveLogs } from './logs.ts'
 import { nodeMessages } from './messages.ts'
 import { nodeNetwork } from './network.ts'
 import { containerName, type DockerNode, writeFiles } from './node.ts'
+import { isPodman } from './podman.ts'
 import { nodeProcesses } from './processes.ts'
 import { AskedNodes, awaitReady } from './ready.ts'
 import { nodeResources } from './resources.ts'
@@ -179,10 +180,11 @@ const endingsOf = (
     keep: async () => {
       await markAsKept()
       disconnect()
+      const program = (await isPodman(hosts[0]!.engine)) ? 'podman' : 'docker'
       return nodes.map(({ name }) => ({
         node: name,
         address: findNode(peers, name).address,
-        shell: `docker exec -it ${containerName(request.runId, name)} sh`,
+        shell: `${program} exec -it ${containerName(request.runId, name)} sh`,
       }))
     },
     down: async () => {

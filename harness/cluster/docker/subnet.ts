@@ -60,12 +60,15 @@ export const createSubnet = async (
       return subnet
     } catch (error) {
       const reason = reasonOf(error)
-      if (/overlap|conflict/i.test(reason)) taken.add(number)
+      if (isOverlap(reason)) taken.add(number)
       else if (withIpv6 && /ipv6|ip6tables/i.test(reason)) withIpv6 = false
       else throw new EnvironmentError(`cannot create network ${options.name}: ${reason}`)
     }
   }
 }
+
+/** Whether an engine refused a network because its subnet is taken. */
+export const isOverlap = (reason: string): boolean => /overlap|conflict|already used/i.test(reason)
 
 /** The numbers of our subnets that the given networks or addresses (`a.b.c.d/len`) overlap. */
 export const takenSubnets = (cidrs: readonly string[]): Set<number> => {

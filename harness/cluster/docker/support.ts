@@ -1,22 +1,25 @@
 /**
- * Reports what this machine's engine and kernel can do, for `schism doctor` and `schism list`. What only a container
- * can show is tried in one, if the agent's image is already built.
+ * Reports what this machine's engine and kernel can do, quickly: for `schism list`, hunts and the check before each
+ * run. What only a container can show is tried in one, if the agent's image is built. `schism doctor` looks closer
+ * (examine.ts).
  */
 import { randomUUID } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import { EnvironmentError } from '../../errors.ts'
 import { type Ability, abilities } from '../../plugin/capabilities/abilities.ts'
-import type { Support } from '../cluster.ts'
+import type { ClusterRequest, Support } from '../cluster.ts'
 import { basicAbilities, triedAbilities, tryAbility } from './abilities.ts'
+import { explainLack } from './advice.ts'
 import { type Agent, startAgent } from './agent.ts'
 import { imageId } from './base-image.ts'
 import { agentStorage, type Storage } from './disks/storage.ts'
-import { baseImage } from './dockerfile.ts'
+import { agentPackages, baseImage } from './dockerfile.ts'
 import { attempt, describeEngine, type Engine, type EngineInfo, engineAddress } from './engine.ts'
-import { findAgentImage } from './images.ts'
+import { ensureBuilt, findAgentImage } from './images.ts'
 import { labelsOfRun } from './labels.ts'
 
-export const support = async (engine: Engine): Promise<readonly Support[]> => {
+type Building = Pick<ClusterRequest, 'progress' | 'signal'>
+
+export const support = async (engine: Engine, building?: Building): Promise<readonly Support[]> => {
   let info: EngineInfo
   try {
     info = await describeEngine(engine)
@@ -24,37 +27,49 @@ export const support = async (engine: Engine): Promise<readonly Support[]> => {
     if (!(error instanceof EnvironmentError)) throw error
     return [{ name: 'engine', state: 'missing', says: error.message }]
   }
-  const kernel = `kernel ${info.kernel}, cgroup ${info.cgroup}`
-  const baseId = await imageId(engine, baseImage)
-  const agentImage = baseId === undefined ? undefined : await findAgentImage(engine, baseId)
-  const hasIpv6 = (await readFile('/proc/net/if_inet6', 'utf8').catch(() => '')) !== ''
+  const product = `${info.isRootless ? 'rootless ' : ''}${info.product} ${info.version}`
+  const says = `${product} at ${engineAddress()}, kernel ${info.kernel}, cgroup ${info.cgroup}`
+  const found: Support = { name: 'engine', state: 'ok', says }
+  const images = (state: Support['state'], says: string): Support => ({
+    name: 'images',
+    state,
+    says,
+  })
+  let image: string | undefined
+  try {
+    image = await provideAgentImage(engine, building)
+  } catch (error) {
+    if (!(error instanceof EnvironmentError)) throw error
+    return [found, images('missing', error.message)]
+  }
+  if (image === undefined)
+    return [
+      found,
+      images('ok', 'not built yet; the first run builds them, which takes about a minute'),
+    ]
   return [
-    {
-      name: 'engine',
-      state: 'ok',
-      says: `Docker ${info.version} at ${engineAddress()}, ${kernel}`,
-    },
-    {
-      name: 'images',
-      state: 'ok',
-      says:
-        agentImage === undefined
-          ? 'not built yet; the first run builds them, which takes about a minute'
-          : 'the base image and the agent image are built',
-    },
-    hasIpv6
-      ? { name: 'ipv6', state: 'ok', says: 'nodes get IPv4 and IPv6 addresses' }
-      : {
-          name: 'ipv6',
-          state: 'limited',
-          says: 'nodes only get IPv4 addresses, because the kernel has no IPv6',
-        },
-    ...(agentImage === undefined ? [] : await tryAbilities(engine, agentImage)),
+    found,
+    images('ok', 'the base image and the agent image are built'),
+    ...(await tryAbilities(engine, image, info)),
   ]
 }
 
+const provideAgentImage = async (
+  engine: Engine,
+  building: Building | undefined,
+): Promise<string | undefined> => {
+  if (building !== undefined)
+    return (await ensureBuilt(engine, 'agent', { packages: agentPackages }, building)).id
+  const baseId = await imageId(engine, baseImage)
+  return baseId === undefined ? undefined : findAgentImage(engine, baseId)
+}
+
 /** Starts an agent as a run would, and tries every ability. */
-const tryAbilities = async (engine: Engine, image: string): Promise<readonly Support[]> => {
+const tryAbilities = async (
+  engine: Engine,
+  image: string,
+  info: EngineInfo,
+): Promise<readonly Support[]> => {
   // Not the process id, which is the same for schisms in different containers.
   const name = `schism-doctor-${randomUUID()}-agent`
   const labels = labelsOfRun('doctor')
@@ -71,13 +86,15 @@ const tryAbilities = async (engine: Engine, image: string): Promise<readonly Sup
     // The engine may refuse only what disk faults need.
     agent = await start('own').catch(async () => {
       await remove()
-      return start('plain')
+      return start('visible')
     })
     const context = { agent }
     return await Promise.all(
-      triedAbilities.map(async (ability) =>
-        describeSupport(ability, await tryAbility(ability, context)),
-      ),
+      triedAbilities.map(async (ability): Promise<Support> => {
+        const answer = await tryAbility(ability, context)
+        if (answer === true) return { name: ability, state: 'ok', says: abilities[ability] }
+        return describeLack(ability, explainLack(ability, answer, info))
+      }),
     )
   } catch (error) {
     if (agent !== undefined || !(error instanceof EnvironmentError)) throw error
@@ -89,8 +106,8 @@ const tryAbilities = async (engine: Engine, image: string): Promise<readonly Sup
   }
 }
 
-const describeSupport = (ability: Ability, answer: true | string): Support => {
-  if (answer === true) return { name: ability, state: 'ok', says: abilities[ability] }
-  const state = basicAbilities.includes(ability) ? 'missing' : 'limited'
-  return { name: ability, state, says: `not possible here: ${abilities[ability]}: ${answer}` }
-}
+export const describeLack = (ability: Ability, reason: string): Support => ({
+  name: ability,
+  state: basicAbilities.includes(ability) ? 'missing' : 'limited',
+  says: `not possible here: ${abilities[ability]}: ${reason}`,
+})

@@ -10,7 +10,7 @@ import { UsageError } from '../../errors.ts'
 import type { ContainerSettings, Copy, NodeSpec, OwnedText } from '../../plugin/container.ts'
 import { settleAll } from '../../promises.ts'
 import { type Entry, packEntries } from './archive.ts'
-import { attempt, type Engine } from './engine.ts'
+import { attempt, describeEngine, type Engine } from './engine.ts'
 import type { Labels } from './labels.ts'
 import { type LocalFiles, listLocalFiles } from './local-files.ts'
 
@@ -41,7 +41,6 @@ const LARGE_BYTES = 100 * 2 ** 20
 /** The uploads of one run to one engine. Creates nothing until a container needs a file. */
 export class Uploads {
   private store: Promise<Store> | undefined
-  private isRootless: Promise<boolean> | undefined
   private readonly listed = new Map<string, Promise<LocalFiles>>()
   private readonly shared = new Map<string, Promise<MountSettings>>()
   private count = 0
@@ -91,8 +90,8 @@ export class Uploads {
   private list(from: string, isWritable: boolean): Promise<LocalFiles> {
     const list = async () => {
       const { progress } = this.request
-      this.isRootless ??= isRootless(this.engine)
-      const files = await listLocalFiles(from, { isWritable, isRootless: await this.isRootless })
+      const { isRootless } = await describeEngine(this.engine)
+      const files = await listLocalFiles(from, { isWritable, isRootless })
       for (const path of files.leftOut)
         progress(
           `warning: containers do not get ${path}: a socket, pipe or device cannot be copied`,
@@ -132,11 +131,6 @@ const withoutCovered = (entries: readonly Entry[], to: string, mountPoints: read
   return entries.filter(({ header }) => !inside.some((name) => `${header.name}/`.startsWith(name)))
 }
 
-const isRootless = async (engine: Engine): Promise<boolean> => {
-  const info = await attempt('ask the engine for its settings', () => engine.info())
-  return String(info.SecurityOptions).includes('name=rootless')
-}
-
 /** The first version of the API that mounts a part of a volume (Docker 26). */
 const SUBPATH_API = 45
 
@@ -144,7 +138,7 @@ const SUBPATH_API = 45
 const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): Promise<Store> =>
   attempt('create a volume for mounted files', async () => {
     await engine.createVolume({ Name: name, Driver: 'local', Labels: { ...labels } })
-    const [container, { Mountpoint }, { ApiVersion, Components }] = await settleAll([
+    const [container, { Mountpoint }, { api, product }] = await settleAll([
       engine.createContainer({
         name,
         Image: image,
@@ -156,11 +150,10 @@ const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): P
         },
       }),
       engine.getVolume(name).inspect(),
-      engine.version(),
+      describeEngine(engine),
     ] as const)
     // Podman accepts the options of a volume mount, and ignores them.
-    const isDocker = (Components ?? []).some(({ Name }) => Name === 'Engine')
-    const hasSubpath = isDocker && Number(ApiVersion.split('.')[1]) >= SUBPATH_API
+    const hasSubpath = product === 'Docker' && Number(api.split('.')[1]) >= SUBPATH_API
     // Docker Desktop may rewrite the source of a bind mount, so that is only for engines that know no better way.
     const mountOf: Store['mountOf'] = (part) =>
       hasSubpath

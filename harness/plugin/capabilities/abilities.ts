@@ -17,7 +17,7 @@ export const abilities = {
   reset: 'connections closed by a TCP reset',
   processes: 'nodes killed and restarted',
   signals: 'signals sent to single processes of a node',
-  freezer: 'nodes frozen by the cgroup freezer',
+  freezer: 'nodes frozen by the cgroup freezer, or by SIGSTOP where containers have none',
   clock: 'the wall clock of single processes shifted in their vDSO',
   files: 'files in a node’s data folder read and modified from outside',
   volume: 'a separate file system for each data folder, whose unsynced writes can be dropped',

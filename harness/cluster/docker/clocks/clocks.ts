@@ -179,7 +179,7 @@ class NodeClocks implements RunningClocks {
   ): readonly Place[] {
     return names.map((node) => ({
       node,
-      container: findNode(this.#parts.nodes, node).containerId,
+      container: describeContainer(findNode(this.#parts.nodes, node)),
       skews: this.#skews.get(node) ?? unskewed,
       previous: previous.get(node),
     }))
@@ -190,6 +190,10 @@ class NodeClocks implements RunningClocks {
     return this.#patch
   }
 }
+
+/** As `vdso.pl` expects it. */
+const describeContainer = ({ containerId, isAttached, networkPid }: DockerNode): string =>
+  `${containerId}/${isAttached ? 'first' : 'holder'}/${networkPid}`
 
 const wallNs = (): bigint => BigInt(wallTime().getTime()) * 1_000_000n
 

@@ -12,7 +12,7 @@ import { headerOf, isSkewed, isUniform, type NodeSkews } from './skews.ts'
 /** Patching may need retries: a thread may execute the code in question, and new processes start. */
 const CONVERGE_MS = 15_000
 
-/** A node with the full id of its container. */
+/** A node with its container, as `vdso.pl` expects it. */
 export interface Place {
   readonly node: string
   readonly container: string

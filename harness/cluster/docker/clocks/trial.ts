@@ -28,13 +28,10 @@ export const tryClock = (agent: Agent): Promise<true | string> => {
 const attempt = async (agent: Agent): Promise<true | string> => {
   let pid = ''
   try {
-    const groups = await agent.run(['cat', '/proc/self/cgroup'])
-    // The last id of the path: an engine may run inside a container.
-    const container = /.*([0-9a-f]{64})/.exec(groups)?.[1]
-    if (container === undefined) return 'the agent does not find its own control group'
     const installer = new Installer(agent.memory, vdsoPatch(await agent.memory.vdso()))
     const background = `perl -e '${program}' </dev/null >/dev/null 2>&1 & echo $!`
     pid = (await agent.run(['sh', '-c', background])).trim()
+    const container = `${agent.containerId}/only/${pid}`
     const since = { wall: 0n, monotonic: 0n }
     const skew = { kind: 'jump', ms: HOUR_MS } as const
     const ahead = replaceSkew(unskewed, 'jump', { skew, scope: { process: NAME }, since })

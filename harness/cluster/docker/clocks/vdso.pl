@@ -9,6 +9,9 @@
 #       writes while all threads of a process are stopped, and only if none of them executes code in a window FROM-TO
 #       (both ends included). If a place holds neither OLD nor NEW, nothing is written; "-" as OLD accepts anything.
 #
+# CONTAINER is ID/KIND/PID. Without control groups, KIND says how PID leads to its processes: they have joined the network
+# of this "holder", or share the pid namespace of this "first" process, or it is the "only" one.
+#
 # poke and patch answer one line for each process: "PID ok", "PID gone" when it has ended, "PID busy" when a thread
 # was in a window, "PID changed" when other bytes were found, or "PID" and an error.
 #
@@ -21,13 +24,26 @@ my ($SEIZE, $INTERRUPT, $DETACH, $EVENT_STOP, $WNOHANG_ALL) = (0x4206, 0x4207, 1
 
 # A container's control group is a sibling of the agent's own and lists all processes of the container.
 sub pids {
-  my ($container) = @_;
-  for my $path (values %{groups('self')}) {
-    # In a hierarchy that the engine does not manage, such as misc, the agent shares its group with the whole host.
-    (my $file = "$path/cgroup.procs") =~ s/(.*)[0-9a-f]{64}/$1$container/ or next;
+  my ($container, $kind, $pid) = split m{/}, $_[0];
+  # In a hierarchy that the engine does not manage, such as misc, the agent shares its group with the whole host.
+  my @own = grep { /[0-9a-f]{64}/ && -e } map { "$_/cgroup.procs" } values %{groups('self')};
+  return pids_by_namespace($kind, $pid) unless @own;
+  for (@own) {
+    (my $file = $_) =~ s/(.*)[0-9a-f]{64}/$1$container/;
     return split ' ', slurp($file) if -e $file;
   }
   return;
+}
+
+# Where containers have no control groups. The host's processes, and so the agent's, never belong to a node.
+sub pids_by_namespace {
+  my ($kind, $pid) = @_;
+  return $pid if $kind eq 'only';
+  my $space = sub { readlink("/proc/$_[0]/ns/$_[1]") || '' };
+  my $shared = $kind eq 'holder' ? 'net' : 'pid';
+  my $wanted = $space->($pid, $shared) or return;
+  my %foreign = map { $_ => 1 } '', $space->('self', 'pid'), $kind eq 'holder' ? $space->($pid, 'pid') : ();
+  return grep { $space->($_, $shared) eq $wanted && !$foreign{$space->($_, 'pid')} } map { m{(\d+)$} } glob '/proc/[0-9]*';
 }
 
 # Where the vDSO of a process begins (AT_SYSINFO_EHDR, 33); 0 if it has none. Undefined while the process ends (nothing

@@ -2,6 +2,7 @@
 import { messageOf } from '../../../errors.ts'
 import { pathInPackage } from '../../../version.ts'
 import type { Endpoint, SocketEndpoint, SshEndpoint, TcpEndpoint } from './endpoint.ts'
+import { findProduct } from './products.ts'
 import { SshFailure } from './ssh.ts'
 
 /** A server has answered, but not as an engine does. */
@@ -33,18 +34,6 @@ const howToInstall = (platform: NodeJS.Platform): string => {
   return `start or install Docker or Podman; on Debian, run bash ${pathInPackage('scripts/install-docker.sh')}`
 }
 
-/** The path of a socket tells which product serves it. */
-const HOW_TO_START: readonly (readonly [RegExp, string])[] = [
-  [/\.docker\/(run|desktop)\/|dockerDesktop/, 'start Docker Desktop'],
-  [/colima\//, 'run "colima start"'],
-  [/\.orbstack\//, 'start OrbStack'],
-  [/\.rd\//, 'start Rancher Desktop with the dockerd engine'],
-  [/podman[-/]machine/, 'run "podman machine start"'],
-  [/^\/run\/podman\//, 'run "sudo systemctl start podman.socket"'],
-  [/\/podman\.sock$/, 'run "systemctl --user start podman.socket"'],
-  [/^\/run\/user\//, 'run "systemctl --user start docker"'],
-]
-
 const explainSocket = (
   endpoint: SocketEndpoint,
   error: unknown,
@@ -53,7 +42,7 @@ const explainSocket = (
   const code = codeOf(error)
   if (code === 'EACCES' || code === 'EPERM')
     return `permission denied on ${placeOf(endpoint)}: ${howToGetAccess(endpoint, platform)}`
-  const start = HOW_TO_START.find(([pattern]) => pattern.test(endpoint.path))?.[1]
+  const start = findProduct(endpoint.path)?.howToStart
   const isAbsent = code === 'ENOENT' || code === 'ECONNREFUSED'
   const reason = isAbsent ? '' : `${messageOf(error)}; `
   const advice = start ?? (isAbsent ? howToInstall(platform) : 'restart the engine')

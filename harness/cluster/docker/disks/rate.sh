@@ -21,11 +21,13 @@ fi
 
 # Only whole disks can be limited: a partition stands for its disk.
 device=$(findmnt -no MAJ:MIN -T "$2/data" | tail -1 | tr -d ' ')
-[ ! -e "/sys/dev/block/$device/partition" ] || device=$(cat "/sys/dev/block/$device/../dev")
-if [ ! -e "/sys/dev/block/$device" ]; then
+# Podman hides /sys/dev/block.
+folder=$(grep -lx "$device" /sys/class/block/*/dev | sed 's,/dev$,,')
+if [ -z "$folder" ]; then
   echo "the data folder's file system has no block device of its own" >&2
   exit 1
 fi
+[ ! -e "$folder/partition" ] || device=$(cat "$folder/../dev")
 if [ -n "$path" ]; then
   for way in read write; do
     echo "$device $4" > "$group/blkio.throttle.$way"_bps_device

@@ -1,0 +1,55 @@
+/**
+ * The products that provide an engine. Their names decide only which advice a user gets; trials decide what works.
+ */
+
+export interface Product {
+  /** Matches the path of its socket. */
+  readonly socket: RegExp
+  /** Matches the operating system or the name of the engine's host, for when a socket is reached through a link. */
+  readonly host?: RegExp
+  readonly howToStart: string
+  /** The command that runs another one on the engine's host, if that is a virtual machine. */
+  readonly shell?: string
+  /** What to do about a missing feature of the kernel, if the user cannot change the kernel. */
+  readonly howToGetKernel?: string
+  readonly howToGetRoot?: string
+}
+
+const updateKernelOf = (name: string): string =>
+  `${name} provides the kernel: update it, or use Colima or an engine on Linux`
+
+/** The first match counts. */
+const PRODUCTS: readonly Product[] = [
+  {
+    socket: /\.docker\/(run|desktop)\/|dockerDesktop/,
+    host: /Docker Desktop/,
+    howToStart: 'start Docker Desktop',
+    howToGetKernel: updateKernelOf('Docker Desktop'),
+  },
+  { socket: /colima\//, host: /colima/, howToStart: 'run "colima start"', shell: 'colima ssh --' },
+  {
+    socket: /\.orbstack\//,
+    host: /OrbStack/,
+    howToStart: 'start OrbStack',
+    howToGetKernel: updateKernelOf('OrbStack'),
+  },
+  {
+    socket: /\.rd\//,
+    host: /rancher-desktop/,
+    howToStart: 'start Rancher Desktop with the dockerd engine',
+    shell: 'rdctl shell',
+  },
+  {
+    socket: /podman[-/]machine/,
+    howToStart: 'run "podman machine start"',
+    shell: 'podman machine ssh',
+    howToGetRoot: 'run "podman machine set --rootful"',
+  },
+  { socket: /^\/run\/podman\//, howToStart: 'run "sudo systemctl start podman.socket"' },
+  { socket: /\/podman\.sock$/, howToStart: 'run "systemctl --user start podman.socket"' },
+  { socket: /^\/run\/user\//, howToStart: 'run "systemctl --user start docker"' },
+]
+
+/** @param host what an engine that answers says about its host */
+export const findProduct = (path: string, host = ''): Product | undefined =>
+  PRODUCTS.find((product) => product.socket.test(path) || product.host?.test(host))

@@ -1,0 +1,34 @@
+/** Sets the limits of a node's processor time and memory through the engine, so that they hold across restarts. */
+import { inspectNode } from './containers.ts'
+import { attempt } from './engine.ts'
+import type { DockerNode } from './node.ts'
+import { isPodman, type Limits, updateOnPodman } from './podman.ts'
+
+/** The limits that Podman does not remember. */
+const remembered = new WeakMap<DockerNode, Limits>()
+
+export const setLimits = async (node: DockerNode, change: Limits): Promise<void> => {
+  const { name, engine, container } = node
+  if (await isPodman(engine)) {
+    remembered.set(node, { ...remembered.get(node), ...change })
+    await applyOnPodman(node, change)
+  } else await attempt(`limit ${name}`, () => engine.getContainer(container).update(change))
+}
+
+export const readLimits = async (node: DockerNode): Promise<Limits> =>
+  remembered.get(node) ?? ((await inspectNode(node)).HostConfig as Limits)
+
+/** To be called after each start of a node. */
+export const restoreLimits = async (node: DockerNode): Promise<void> => {
+  const limits = remembered.get(node)
+  if (limits !== undefined) await applyOnPodman(node, limits)
+}
+
+const applyOnPodman = async (node: DockerNode, limits: Limits): Promise<void> => {
+  try {
+    await attempt(`limit ${node.name}`, () => updateOnPodman(node.engine, node.container, limits))
+  } catch (error) {
+    // A node that does not run gets its limits when it starts.
+    if ((await inspectNode(node)).State.Running) throw error
+  }
+}

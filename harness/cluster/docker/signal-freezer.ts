@@ -1,0 +1,80 @@
+/**
+ * Freezes nodes with SIGSTOP, where containers have no freezer of their own. A fault may also stop single processes, so
+ * the two are kept apart as with the kernel's freezer: neither ends the other.
+ */
+import { milliseconds, realClock, sleep } from '../../clock.ts'
+import { EnvironmentError } from '../../errors.ts'
+import type { NodeProcess } from '../../plugin/capabilities/processes.ts'
+import { oneAtATime } from '../../promises.ts'
+
+export interface Kernel {
+  /** The live processes of a node. */
+  list(node: string): Promise<readonly NodeProcess[]>
+  signal(pids: readonly number[], signal: 'SIGSTOP' | 'SIGCONT'): Promise<void>
+}
+
+/** A process may fork before it stops, and one that waits for its disk stops only afterwards. */
+const ROUNDS = 100
+const BETWEEN_ROUNDS_MS = 10
+
+export class SignalFreezer {
+  /** Frozen node → whether each of its processes goes on when the node does. */
+  private readonly frozen = new Map<string, Map<number, boolean>>()
+  private readonly inTurn = oneAtATime()
+
+  constructor(private readonly kernel: Kernel) {}
+
+  pause(nodes: readonly string[]): Promise<unknown> {
+    return this.inTurn(() => Promise.all(nodes.map((node) => this.stopAll(node))))
+  }
+
+  resume(nodes: readonly string[]): Promise<unknown> {
+    return this.inTurn(() => Promise.all(nodes.map((node) => this.continueAll(node))))
+  }
+
+  /** Whether this process was frozen with its node. A later start of the node has other processes. */
+  holds(node: string, pid: number): boolean {
+    return this.frozen.get(node)?.has(pid) ?? false
+  }
+
+  /** A process that is only frozen does not count as stopped. */
+  list(node: string): Promise<readonly NodeProcess[]> {
+    const list = async () =>
+      (await this.kernel.list(node)).map((one) =>
+        this.frozen.get(node)?.get(one.pid) ? { ...one, isStopped: false } : one,
+      )
+    return this.frozen.size === 0 ? list() : this.inTurn(list)
+  }
+
+  /** A frozen process gets the signal when its node resumes. */
+  signal(pids: readonly number[], signal: 'SIGSTOP' | 'SIGCONT'): Promise<void> {
+    return this.inTurn(() => {
+      const findHeld = (pid: number) => [...this.frozen.values()].find((held) => held.has(pid))
+      for (const pid of pids) findHeld(pid)?.set(pid, signal === 'SIGCONT')
+      const free = pids.filter((pid) => findHeld(pid) === undefined)
+      return this.kernel.signal(free, signal)
+    })
+  }
+
+  private async stopAll(node: string): Promise<void> {
+    const held = this.frozen.get(node) ?? new Map<number, boolean>()
+    this.frozen.set(node, held)
+    for (let round = 0; round < ROUNDS; round++) {
+      const processes = await this.kernel.list(node)
+      for (const { pid, isStopped } of processes) if (!held.has(pid)) held.set(pid, !isStopped)
+      const running = processes.filter(({ isStopped }) => !isStopped).map(({ pid }) => pid)
+      if (running.length === 0) return
+      await this.kernel.signal(running, 'SIGSTOP')
+      if (round > 0) await sleep(realClock(), milliseconds(BETWEEN_ROUNDS_MS))
+    }
+    throw new EnvironmentError(`cannot pause ${node}: some of its processes do not stop`)
+  }
+
+  private async continueAll(node: string): Promise<void> {
+    const held = this.frozen.get(node)
+    if (held === undefined) return
+    const pids = (await this.kernel.list(node)).map(({ pid }) => pid).filter((pid) => held.get(pid))
+    await this.kernel.signal(pids, 'SIGCONT')
+    this.frozen.delete(node)
+  }
+}
