@@ -1,7 +1,10 @@
 /** Finds out which faults a hunt of a real system can draw. */
 import type { ClusterName } from '../../results/run-parameters.ts'
+import type { Catalog } from '../catalog.ts'
+import type { ClusterRequest, Support } from '../cluster/cluster.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
 import { defaultsOf } from '../define.ts'
+import { EnvironmentError } from '../errors.ts'
 import { abilities } from '../plugin/capabilities/abilities.ts'
 import type { Member } from '../plugin/members.ts'
 import type { System } from '../plugin/system.ts'
@@ -9,21 +12,48 @@ import type { ResolvedSystem } from '../user-systems/resolve.ts'
 
 /**
  * What faults can use with this system on this backend.
- * @param hasFaults whether the user has named the faults, which may then be unusual ones
+ * @param faults those that the user has named, which may be unusual ones
  * @param ofWorkers the abilities of a queue's workers, which count instead of this machine's
+ * @throws EnvironmentError if this machine cannot inject a named fault
  */
 export const findAbilities = async (
-  { system, cluster: own }: ResolvedSystem,
-  cluster: ClusterName,
-  hasFaults: boolean,
+  { system, cluster: own, catalog }: ResolvedSystem,
+  {
+    cluster,
+    faults,
+  }: { readonly cluster: ClusterName; readonly faults?: readonly string[] | undefined },
+  context: Pick<ClusterRequest, 'progress' | 'signal'>,
   ofWorkers?: readonly string[],
 ): Promise<readonly string[]> => {
-  if (own !== undefined) return hasFaults ? own.abilities : own.usualAbilities
-  const support = cluster === 'vm' || ofWorkers ? [] : await dockerCluster.support()
+  if (own !== undefined) return faults !== undefined ? own.abilities : own.usualAbilities
+  const support = cluster === 'vm' || ofWorkers ? [] : await dockerCluster.support(context)
+  for (const line of describeLeftOut(support, catalog, faults)) context.progress(line)
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
   if (!hasData(system)) lacking.push('files', 'volume', 'disk-rate')
   return (ofWorkers ?? Object.keys(abilities)).filter((ability) => !lacking.includes(ability))
 }
+
+/**
+ * One line for each missing ability, with the faults that a hunt leaves out for it.
+ * @throws EnvironmentError if the user has named one of those, or if no run can start
+ */
+export const describeLeftOut = (
+  support: readonly Support[],
+  { faults }: Pick<Catalog, 'faults'>,
+  named: readonly string[] | undefined,
+): readonly string[] =>
+  support.flatMap(({ name, state, says }) => {
+    if (state === 'missing') throw new EnvironmentError(says)
+    if (state === 'ok') return []
+    const needing = [...faults].flatMap(([fault, { needs }]) =>
+      needs.some((need) => need === name) ? [fault] : [],
+    )
+    const refused = needing.find((fault) => named?.includes(fault))
+    if (refused !== undefined) throw new EnvironmentError(`fault ${refused} is ${says}`)
+    return named === undefined && needing.length > 0
+      ? [`leaving out ${needing.join(', ')}; ${says}`]
+      : []
+  })
 
 /** Whether every node has a data folder, which disk faults need. */
 const hasData = (system: System): boolean => {

@@ -58,7 +58,7 @@ export const withHunt = async <T>(
   return withExecution(context, session, async (execution) => {
     const begun = monotonicMs()
     execution.queue?.withdrawAfter(allMs)
-    const abilities = await findHuntAbilities(open, found, execution, signal)
+    const abilities = await findHuntAbilities(open, found, execution, context)
     const hunt = { ...open, ...defined({ abilities }) }
     // Reports an impossible hunt before any run starts.
     drawRun(hunt, 1, catalog)
@@ -111,18 +111,17 @@ const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise
 
 /** Undefined in the simulation. @throws EnvironmentError if neither this machine nor a worker has containers */
 const findHuntAbilities = async (
-  { cluster, faults }: Hunt,
+  hunt: Hunt,
   found: ResolvedSystem,
   { queue }: Execution,
-  signal: AbortSignal,
+  { printLine, signal }: CommandContext,
 ): Promise<readonly string[] | undefined> => {
+  const { cluster } = hunt
   if (cluster === 'sim') return undefined
   const ofWorkers = cluster === 'docker' ? await queue?.awaitAbilities(signal) : undefined
   signal.throwIfAborted()
   if (ofWorkers?.length === 0)
     throw new EnvironmentError('no worker that can run containers has joined within the budget')
-  if (cluster === 'docker' && queue === undefined)
-    await (await import('../../cluster/docker/require-engine.ts')).requireEngine()
   const { findAbilities } = await import('../../hunt/abilities.ts')
-  return findAbilities(found, cluster, faults !== undefined, ofWorkers)
+  return findAbilities(found, hunt, { progress: printLine, signal }, ofWorkers)
 }

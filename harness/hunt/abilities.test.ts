@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest'
+import type { Catalog } from '../catalog.ts'
+import type { Support } from '../cluster/cluster.ts'
+import { describeLeftOut } from './abilities.ts'
+
+const support: readonly Support[] = [
+  { name: 'partition', state: 'ok', says: 'rules' },
+  { name: 'volume', state: 'limited', says: 'not possible here' },
+]
+const catalog = {
+  faults: new Map([
+    ['partition', { needs: ['partition'] }],
+    ['disk-full', { needs: ['volume'] }],
+  ]),
+} as unknown as Catalog
+
+test('a hunt names the faults that it leaves out', () => {
+  expect(describeLeftOut(support, catalog, undefined)).toEqual([
+    'leaving out disk-full; not possible here',
+  ])
+})
+
+test('a hunt refuses a named fault that the engine cannot inject', () => {
+  expect(describeLeftOut(support, catalog, ['partition'])).toEqual([])
+  expect(() => describeLeftOut(support, catalog, ['partition', 'disk-full'])).toThrow(
+    'fault disk-full is not possible here',
+  )
+})
