@@ -3,11 +3,23 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { documents } from '../../results/archive/documents.ts'
+import { triedAbilities } from '../cluster/docker/abilities.ts'
 
 const bin = join(import.meta.dirname, '..', '..', 'bin', 'schism.mjs')
 
-test.each(['clean', 'doctor'])('%s --json prints a document of the schema', async (command) => {
+const readDocument = async (command: string) => {
   const { stdout } = await execa('node', [bin, command, '--json'], { reject: false })
   const document = JSON.parse(stdout)
   expect(documents[command]!.parse(document)).toEqual(document)
+  return document
+}
+
+test('clean --json prints a document of the schema', async () => {
+  await readDocument('clean')
+})
+
+test('doctor connects to a container, and sees the effect of each kind of fault', async () => {
+  const { support } = await readDocument('doctor')
+  for (const name of ['clients', ...triedAbilities])
+    expect(support).toContainEqual(expect.objectContaining({ name, state: 'ok' }))
 })
