@@ -32,13 +32,11 @@ outputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v4
-      with:
-        node-version: 20
+    # With the job's own Node, which later steps still get. npm refuses one that is older than 20.19.
     - name: Build schism
       shell: bash
       working-directory: ${{ github.action_path }}
-      run: npm ci --no-audit --no-fund && npm run build
+      run: npm ci --include=dev --ignore-scripts --no-audit --no-fund && npm run build
     - name: Run the matrix
       id: run
       shell: bash
