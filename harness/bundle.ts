@@ -1,8 +1,9 @@
 /** Bundles a TypeScript or JavaScript file and its imports into one module that Node can run. */
-import { relative } from 'node:path'
+import { isAbsolute } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { stripVTControlCharacters } from 'node:util'
 import type { Plugin, RolldownLog } from 'rolldown'
+import { relativePath } from '../results/platform.ts'
 
 export interface BundleRequest {
   /** The entry file. It need not exist if `text` is given. */
@@ -39,7 +40,7 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
     name: 'schism',
     resolveId: async function (name, from) {
       if (from === undefined) return text === undefined ? undefined : file
-      if (/^[./]|^node:/.test(name)) return undefined
+      if (/^\.|^node:/.test(name) || isAbsolute(name)) return undefined
       const find = async (wanted: string, near: string) => {
         const resolved = await this.resolve(wanted, near, { skipSelf: true })
         return resolved?.external === false ? resolved.id : undefined
@@ -79,7 +80,7 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
 const placeOf = ({ loc }: RolldownLog): string =>
   loc === undefined
     ? ''
-    : `${relative(process.cwd(), loc.file ?? '')}:${loc.line}:${loc.column + 1}: `
+    : `${relativePath(process.cwd(), loc.file ?? '')}:${loc.line}:${loc.column + 1}: `
 
 /** The first line, without colours and the leading error code. */
 const plain = (message: string): string =>

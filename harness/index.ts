@@ -72,6 +72,8 @@ export { programSpec } from './node/spec.ts'
 /** @internal */
 export { compilePattern, findPatternProblem } from './patterns.ts'
 /** @internal */
+export { isNotStarted, killTree, ownTree } from './platform.ts'
+/** @internal */
 export {
   expandNames,
   listEnds,

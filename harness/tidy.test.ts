@@ -5,11 +5,12 @@
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
-import { basename, dirname, join, normalize, relative } from 'node:path'
+import { basename, dirname, join, normalize } from 'node:path/posix'
 import { describe, expect, test } from 'vitest'
+import { withSlashes } from '../results/platform.ts'
 import { findPlugInFile, namesOf } from './catalog.ts'
 
-const root = join(import.meta.dirname, '..')
+const root = join(withSlashes(import.meta.dirname), '..')
 const folders = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
 
 interface Source {
@@ -25,7 +26,7 @@ const importPattern =
 const sources: readonly Source[] = [...folders, 'bench', 'scripts']
   .flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) =>
-      join(folder, path),
+      join(folder, withSlashes(path)),
     ),
   )
   .filter((path) => /\.m?tsx?$/.test(path) && !path.startsWith('results/runs/'))
@@ -295,6 +296,46 @@ describe('access to the outside world', () => {
     only(/\bprocess\.exit\b/, ['harness/main.ts'])
   })
 
+  const platform = ['harness/platform.ts', 'results/platform.ts', 'results/command-line.ts']
+
+  test('the operating system: only the search for an engine and its advice also depend on it', () => {
+    const users = product
+      .filter(({ folder }) => folders.includes(folder))
+      .filter(({ text }) => /\bprocess\.platform\b|\bisWindows\b/.test(withoutComments(text)))
+      .map(({ path }) => path)
+      .filter((path) => !path.startsWith('harness/cluster/docker/'))
+    // A run records the name of its platform.
+    expect(users.toSorted()).toEqual([...platform, 'harness/run/plan.ts'].toSorted())
+  })
+
+  test('process groups and signals, which Windows lacks', () => {
+    only(/\bdetached: |\bprocess\.kill\((?!.*, 0\))|\bconstants\.signals/, ['harness/platform.ts'])
+  })
+
+  test('/proc and the tools of Linux: what reads or starts them also works without', () => {
+    const docker = ['controller', 'support', 'temp-folder', 'base-image']
+    const reads = /\bread(File|link)(Sync)?\(['`]\/proc\//
+    const starts =
+      /\b(execa|spawn|execFile)(Sync)?\(\s*'(\/bin\/)?(bash|sh|tar|ps|cp|rm|which|apt-get)'/
+    const users = product
+      .filter(({ path, folder }) => folders.includes(folder) && !path.startsWith('harness/vm/'))
+      .filter(({ text }) => reads.test(text) || starts.test(text))
+      .map(({ path }) => path)
+    expect(users.toSorted()).toEqual(
+      [
+        ...docker.map((name) => `harness/cluster/docker/${name}.ts`),
+        'harness/platform.ts',
+        'harness/queue/redis.ts',
+      ].toSorted(),
+    )
+  })
+
+  // The machine runs on Linux only.
+  test('symbolic links, and quotes for a shell', () => {
+    only(/\bsymlink(Sync)?\(/, ['results/platform.ts', 'harness/vm/cache.ts'])
+    only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts', 'harness/replay/shell.ts'])
+  })
+
   test('random numbers: every one comes from the seed', () => {
     only(/\bMath\.random\b/, [])
   })
@@ -333,8 +374,7 @@ describe('size', () => {
 
   test('no code contains a TODO', () => {
     const left = sources.filter(
-      ({ path, text }) =>
-        path !== relative(root, import.meta.filename) && /\b(TODO|FIXME|XXX)\b/.test(text),
+      ({ path, text }) => path !== 'harness/tidy.test.ts' && /\b(TODO|FIXME|XXX)\b/.test(text),
     )
     expect(left.map(({ path }) => path)).toEqual([])
   })

@@ -1,6 +1,7 @@
 /** The location and version of schism's own package. */
 import { readFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
+import { relativePath } from '../results/platform.ts'
 
 const isOurs = (folder: string): boolean => {
   try {
@@ -20,4 +21,4 @@ export const version: string =
 
 /** Path of a package file relative to the working directory, as a user would type it. */
 export const pathInPackage = (path: string): string =>
-  relative(process.cwd(), join(folder ?? '.', path))
+  relativePath(process.cwd(), join(folder ?? '.', path))

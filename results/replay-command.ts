@@ -1,5 +1,9 @@
 /** The command that repeats a stored run. It is apart from the schemas, which take long to load. */
-import { quote } from 'shlex'
+import { isAbsolute } from 'node:path'
+import { quote } from './command-line.ts'
+import { isInside, relativePath } from './platform.ts'
 
-export const formatReplayCommand = (folder: string): string =>
-  `npx schism replay ${quote(folder.replace(`${process.cwd()}/`, ''))}`
+export const formatReplayCommand = (folder: string): string => {
+  const isNear = isAbsolute(folder) && isInside('.', folder)
+  return `npx schism replay ${quote(isNear ? relativePath('.', folder) : folder)}`
+}

@@ -17,14 +17,13 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
-  renameSync,
   rmSync,
-  symlinkSync,
   writeFileSync,
   writeSync,
 } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
+import { linkFolder, replaceFile, replaceLink } from './platform.ts'
 import type { RunRecord, VerdictRecord } from './run.ts'
 
 /** The store cannot be used as asked. `message` is one line that names the file and, if any, the field. */
@@ -137,7 +136,7 @@ export const writeWhole = (folder: string, name: string, text: string): void => 
       // A received folder may have a link of this name, which writing would follow.
       rmSync(aside, { force: true })
       writeFileSync(aside, text, { flag: 'wx', flush: true })
-      renameSync(aside, path)
+      replaceFile(aside, path)
     } finally {
       rmSync(aside, { force: true })
     }
@@ -199,7 +198,7 @@ export class HistoryLog {
   }
 }
 
-const LATEST = 'latest'
+export const LATEST = 'latest'
 const NEWLINE = 10
 /** A caller that forgets to flush must not fill the memory. */
 const FLUSH_CHARACTERS = 8 * 1024 * 1024
@@ -222,8 +221,8 @@ export const pointLatest = (store: string, id: string): void => {
   try {
     const present = lstatSync(join(store, LATEST), { throwIfNoEntry: false })
     if (present?.isSymbolicLink() === false) return
-    symlinkSync(id, aside)
-    renameSync(aside, join(store, LATEST))
+    linkFolder(id, aside)
+    replaceLink(aside, join(store, LATEST))
   } catch {
     rmSync(aside, { force: true })
   }

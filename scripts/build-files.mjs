@@ -3,11 +3,15 @@
  * bundled pages, the digests of downloads and the Perl and shell programs for containers beside the compiled code that reads them.
  */
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { buildPage, pageFileNames } from '../dist/results/report/page-build.js'
 import { root } from './setup.mjs'
 
-for (const file of readdirSync(join(root, 'dist'), { recursive: true })) {
+/** With forward slashes, also on Windows. */
+const listFiles = (folder) =>
+  readdirSync(join(root, folder), { recursive: true }).map((file) => file.replaceAll(sep, '/'))
+
+for (const file of listFiles('dist')) {
   const stem = /^(?:packed\/|types\/)?(.*?)(?:\.d\.ts|\.js)$/.exec(file)?.[1]
   if (stem === undefined || /\/page\/|^(browser|node_modules)\//.test(file)) continue
   const hasSource = ['.ts', '.tsx'].some((ending) => existsSync(join(root, stem + ending)))
@@ -23,7 +27,7 @@ for (const page of ['results/report/page', 'harness/serve/page']) {
 }
 
 for (const folder of ['harness/cluster/docker', 'harness/vm'])
-  for (const file of readdirSync(join(root, folder), { recursive: true }))
+  for (const file of listFiles(folder))
     if (/\.(pl|sh)$|hold\.s$/.test(file) && !file.includes('testing/'))
       copyFileSync(join(root, folder, file), join(root, 'dist', folder, file))
 

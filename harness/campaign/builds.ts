@@ -1,9 +1,10 @@
 /** The builds that `schism bisect` compares: releases, images, or commits. */
 import { randomInt } from 'node:crypto'
 import { realpathSync } from 'node:fs'
-import { isAbsolute, relative } from 'node:path'
+import { isAbsolute } from 'node:path'
 import { defined } from '../../results/defined.ts'
 import type { Reason } from '../../results/outcome.ts'
+import { isInside, relativePath } from '../../results/platform.ts'
 import type { RunSpec } from '../../results/run.ts'
 import { LARGEST_SEED } from '../../results/run-parameters.ts'
 import { mapPaths } from '../../results/user-system.ts'
@@ -121,9 +122,7 @@ const makeJob = async ({ version, image, commit }: Build, options: BuildOptions)
 const withRelativePaths = async (spec: RunSpec): Promise<RunSpec> => {
   const root = await git('rev-parse', '--show-toplevel')
   const move = (word: string): string =>
-    isAbsolute(word) && word.startsWith(`${root}/`)
-      ? `./${relative(realpathSync('.'), word)}`
-      : word
+    isAbsolute(word) && isInside(root, word) ? `./${relativePath(realpathSync('.'), word)}` : word
   const { userSystem, workloadFile, plugIns } = spec
   return {
     ...spec,

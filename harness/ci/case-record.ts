@@ -1,9 +1,9 @@
 /** Creates the record of a case from its run. */
-import { relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { type CaseRecord, resultOf } from '../../results/ci/record.ts'
 import { defined } from '../../results/defined.ts'
 import { type Conclusion, conclude, exitCodeOf, type Reason } from '../../results/outcome.ts'
+import { relativePath } from '../../results/platform.ts'
 import { describeResult, type RunResult } from '../executor/executor.ts'
 import { concludeRuns, type Summary } from '../judge/conclusions.ts'
 import type { Case } from './case.ts'
@@ -42,7 +42,8 @@ export const recordCase = (
       expected: summary.expected,
       detail,
       run:
-        result.folder && (folder === undefined ? result.folder : relative(folder, result.folder)),
+        result.folder &&
+        (folder === undefined ? result.folder : relativePath(folder, result.folder)),
     }),
     tookMs: Math.round(result.tookMs),
     retried: [],

@@ -1,6 +1,7 @@
 /** Finds and loads the configuration file: the one given, or the default in the working directory. */
 import { existsSync } from 'node:fs'
-import { dirname, extname, isAbsolute, relative, resolve } from 'node:path'
+import { dirname, extname, isAbsolute, resolve } from 'node:path'
+import { relativePath } from '../../results/platform.ts'
 import { UsageError } from '../errors.ts'
 import { readJson } from '../schedule/read.ts'
 import { readConfig } from './config.ts'
@@ -38,7 +39,7 @@ const loadDefaultExport = async (path: string): Promise<unknown> => {
 
 /** Shortens paths below the working directory to `./…`. */
 const shown = (path: string): string => {
-  const from = relative(process.cwd(), path)
+  const from = relativePath(process.cwd(), path)
   if (from === '') return '.'
   return from.startsWith('..') || isAbsolute(from) ? path : `./${from}`
 }

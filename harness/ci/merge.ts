@@ -3,7 +3,7 @@
  * unknown.
  */
 import { existsSync } from 'node:fs'
-import { join, relative, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import {
   type CaseRecord,
   type CiRecord,
@@ -13,6 +13,7 @@ import {
 } from '../../results/ci/record.ts'
 import { foldersOf } from '../../results/finding.ts'
 import { exitCodeOf, type Reason } from '../../results/outcome.ts'
+import { relativePath } from '../../results/platform.ts'
 import { UsageError } from '../errors.ts'
 import { conclusionFields } from './case-record.ts'
 
@@ -70,7 +71,7 @@ const collectCases = ({ folder: from, record }: StoredCi, folder: string): reado
   record.cases.map((one) => ({
     ...one,
     ...conclusionFields(one),
-    ...(one.run !== undefined && { run: relative(folder, resolve(from, one.run)) }),
+    ...(one.run !== undefined && { run: relativePath(folder, resolve(from, one.run)) }),
   }))
 
 /** Numbers duplicate cases, which occur if a shard ran twice. All of them count. */

@@ -1,7 +1,7 @@
 /** The argument of the commands that read a history: a file, standard input, or any run. */
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
-import { FINDING_PLAN, files, isFileOfRun } from '../../results/store.ts'
+import { FINDING_PLAN, files, isFileOfRun, LATEST } from '../../results/store.ts'
 import type { Values } from './command.ts'
 import { storeOf, type storeOption } from './shared-options.ts'
 
@@ -15,12 +15,16 @@ export const findHistory = async (
   args: Values<typeof storeOption>,
   text: string,
 ): Promise<string> => {
-  const isPath = text === '-' || existsSync(text) || /[./]/.test(text.replace(/\/F\d+$/, ''))
+  const isPath = text === '-' || existsSync(text) || looksLikePath(text)
   if (isPath && !(isBesideHistory(basename(text)) && existsSync(text))) return text
   // Loaded only now, because it needs the schemas of all stored files.
   const { findRunFolder } = await import('../replay/find-run.ts')
   return findRunFolder(storeOf(args), text)
 }
+
+/** `CAMPAIGN/F1` is a finding, and `STORE/latest` is a run even where the file system has no links. */
+const looksLikePath = (text: string): boolean =>
+  basename(text) !== LATEST && /[./\\]/.test(text.replace(/\/F\d+$/, ''))
 
 const isBesideHistory = (name: string): boolean =>
   name === FINDING_PLAN || (isFileOfRun(name) && name !== files.history)

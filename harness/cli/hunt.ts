@@ -3,8 +3,8 @@
  * simulated, all others run in containers.
  */
 
-import { quote } from 'shlex'
 import type { CaseRecord } from '../../results/ci/record.ts'
+import { quote } from '../../results/command-line.ts'
 import { defined } from '../../results/defined.ts'
 import { formatParameters } from '../../results/run-parameters.ts'
 import { formatSystem } from '../../results/user-system.ts'

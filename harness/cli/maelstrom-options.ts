@@ -3,9 +3,9 @@
  * defaults (jepsen-io/maelstrom, src/maelstrom/core.clj).
  */
 import { existsSync, readFileSync } from 'node:fs'
-import { quote } from 'shlex'
 import { isolationLevels, levelNamed, weakerThan } from '../../checkers/shared/isolation-lattice.ts'
 import { consistencyModels } from '../../checkers/shared/promises.ts'
+import { quote } from '../../results/command-line.ts'
 import { messageOf, UsageError } from '../errors.ts'
 import { suggestion } from '../suggestion.ts'
 

@@ -1,9 +1,10 @@
 /** What the commands that execute a stored run again have in common. */
 
-import { quote } from 'shlex'
+import { quote } from '../../results/command-line.ts'
 import { defined } from '../../results/defined.ts'
+import { findMachineObstacle } from '../platform.ts'
 import { findRunArgument } from '../replay/find-run.ts'
-import { type Changes, loadRecorded, type Recorded } from '../replay/recorded.ts'
+import { type Changes, loadRecorded, type NamedCode, type Recorded } from '../replay/recorded.ts'
 import { type Arguments, warn } from './command.ts'
 import { executionOptions } from './execution.ts'
 import {
@@ -50,18 +51,24 @@ export const openRecorded = async (
   const names = Object.keys(ownSystemOptions) as readonly (keyof typeof ownSystemOptions)[]
   const hasSystem = names.some((name) => [args[name] ?? []].flat().length > 0)
   const store = args.store === storeOption.store.default ? [] : ['--store', args.store]
-  const recorded = await loadRecorded(
-    found,
-    { ...changes, options: plugInOptionsOf(args) },
-    {
-      command: `npx schism ${[command, args.run, ...store].map(quote).join(' ')}`,
-      ...defined({ workload: args.workload, image: args.parameters.image }),
-      ...(args['plug-in'].length > 0 && { plugIns: args['plug-in'] }),
-      ...(hasSystem && {
-        system: (workload) => parseSystem({ ...args, parameters: { workload } }),
-      }),
-    },
-  )
+  const named: NamedCode = {
+    command: `npx schism ${[command, args.run, ...store].map(quote).join(' ')}`,
+    ...defined({ workload: args.workload, image: args.parameters.image }),
+    ...(args['plug-in'].length > 0 && { plugIns: args['plug-in'] }),
+    ...(hasSystem && { system: (workload) => parseSystem({ ...args, parameters: { workload } }) }),
+  }
+  const load = (cluster: Changes['cluster']) =>
+    loadRecorded(found, { ...changes, cluster, options: plugInOptionsOf(args) }, named)
+  let recorded = await load(changes.cluster)
+  // The workers of a queue may have what this host lacks.
+  const isChosen = changes.cluster !== undefined || args.queue !== undefined
+  const obstacle = recorded.run.cluster === 'vm' && !isChosen ? findMachineObstacle() : undefined
+  if (obstacle !== undefined) {
+    warn(
+      `${args.run}: the deterministic machine ${obstacle}; using containers, which do not repeat a run exactly`,
+    )
+    recorded = await load('docker')
+  }
   for (const line of recorded.differences) warn(`${args.run}: ${line}`)
   return recorded
 }

@@ -3,6 +3,7 @@
  * lists joined, commands replaced. Parts that may be a list or a map become maps first.
  */
 import { ownValue } from '../../checkers/core/maps.ts'
+import { splitAtColons } from '../../results/platform.ts'
 
 export type Raw = Readonly<Record<string, unknown>>
 
@@ -96,6 +97,6 @@ const joinByTarget = (
 const targetOf = (entry: unknown): unknown => {
   if (isRecord(entry)) return entry.target ?? entry.source
   if (typeof entry !== 'string') return entry
-  const [first = '', second] = entry.split(':')
+  const [first = '', second] = splitAtColons(entry)
   return second ?? first
 }

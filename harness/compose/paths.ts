@@ -1,6 +1,7 @@
 /** Makes the relative paths of a compose file absolute. They begin in the project's folder. */
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { splitAtColons } from '../../results/platform.ts'
 import { isRecord, type Raw } from './merge.ts'
 
 /** Whether a build's context is no local folder: a repository, an archive on the web, another image. */
@@ -34,7 +35,7 @@ const mountOf = (volume: unknown, at: (path: unknown) => unknown): unknown => {
   if (isRecord(volume))
     return volume.type === 'bind' ? { ...volume, source: at(volume.source) } : volume
   if (typeof volume !== 'string') return volume
-  const [from = '', ...rest] = volume.split(':')
+  const [from = '', ...rest] = splitAtColons(volume)
   return /^[./~]/.test(from) && rest.length > 0 ? [at(from), ...rest].join(':') : volume
 }
 

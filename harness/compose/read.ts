@@ -3,6 +3,7 @@
 import { basename, dirname, join, resolve } from 'node:path'
 import type { z } from 'zod'
 import { ownValue } from '../../checkers/core/maps.ts'
+import { splitAtColons } from '../../results/platform.ts'
 import type { UsageError } from '../errors.ts'
 import { findBestIssue } from '../schedule/check.ts'
 import { addPasswordsIn, addSecretVariables } from '../secrets.ts'
@@ -205,4 +206,4 @@ export class ComposeFile {
 
 /** The volume or path of a mount. */
 const sourceOf = (volume: NonNullable<Service['volumes']>[number]): string | undefined =>
-  typeof volume === 'string' ? volume.split(':')[0] : volume.source
+  typeof volume === 'string' ? splitAtColons(volume)[0] : volume.source

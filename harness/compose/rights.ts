@@ -4,7 +4,7 @@
  */
 import { realpathSync, statSync } from 'node:fs'
 import { dirname, resolve, sep } from 'node:path'
-import { quote } from 'shlex'
+import { quote } from '../../results/command-line.ts'
 import { findTakenAddresses, readOwnAddresses } from '../cluster/host-addresses.ts'
 import type { NodeSpec } from '../plugin/container.ts'
 import type { Path } from './document.ts'

@@ -5,6 +5,8 @@
  */
 
 import { type Stats, statSync } from 'node:fs'
+import { isAbsolute } from 'node:path'
+import { splitAtColons } from '../../results/platform.ts'
 import { messageOf } from '../errors.ts'
 import type { BindMount, Copy, VolumeMount } from '../plugin/container.ts'
 import type { ComposeFile } from './read.ts'
@@ -32,7 +34,7 @@ export const storageOf = (file: ComposeFile, place: Place) => {
   const own = kept.flatMap((one) => (one.own === undefined ? [] : [one.own]))
   const [dataFolder, ...further] = own
   const memory = (file.service(place.service).tmpfs ?? []).map((entry) => {
-    const [to, options = ''] = partsOf(entry)
+    const [to, options = ''] = splitAtColons(entry)
     return { to: to!, options }
   })
   return {
@@ -160,10 +162,10 @@ const mountsOf = (file: ComposeFile, service: string): readonly Mount[] =>
   })
 
 const shortMount = (entry: string): Mount => {
-  const [first, second, mode = ''] = partsOf(entry)
+  const [first, second, mode = ''] = splitAtColons(entry)
   const readOnly = mode.split(',').includes('ro')
   if (second === undefined) return { kind: 'volume', from: undefined, to: first!, readOnly }
-  return { kind: first!.startsWith('/') ? 'bind' : 'volume', from: first, to: second, readOnly }
+  return { kind: isAbsolute(first!) ? 'bind' : 'volume', from: first, to: second, readOnly }
 }
 
 /** `size=…,mode=…`, as the kernel takes them. */
@@ -171,5 +173,3 @@ const optionsOf = (tmpfs: Readonly<Record<string, string | undefined>>): string 
   Object.entries(tmpfs)
     .flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]))
     .join(',')
-
-const partsOf = (entry: string): readonly string[] => entry.split(':')

@@ -1,6 +1,7 @@
 /** Checks out and builds commits of the repository in the working directory, in a temporary clone. */
-import { existsSync, realpathSync, symlinkSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
+import { linkFolder } from '../../results/platform.ts'
 import { makeTempFolder, removeFolder } from '../cluster/docker/temp-folder.ts'
 import { EnvironmentError, messageOf, UsageError } from '../errors.ts'
 import type { Commit } from './executor.ts'
@@ -35,7 +36,7 @@ export class Checkout {
     if (build !== undefined) await runBuild(build, cwd, signal)
     // A system's TypeScript file imports schism and its driver from there.
     else if (existsSync('node_modules') && !existsSync(join(cwd, 'node_modules')))
-      symlinkSync(resolve('node_modules'), join(cwd, 'node_modules'))
+      linkFolder(resolve('node_modules'), join(cwd, 'node_modules'))
     return cwd
   }
 

@@ -6,6 +6,7 @@ import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { classifyError } from '../classify-error.ts'
 import { Interrupted } from '../errors.ts'
 import { guardOutput } from '../output-guard.ts'
+import { killOwnTree } from '../platform.ts'
 import { oneAtATime, succeeds } from '../promises.ts'
 import type { RunProgress } from '../run/progress.ts'
 import { hasAbortedRun, passToRuns } from '../uncaught.ts'
@@ -43,8 +44,8 @@ const progress: RunProgress = {
   stop: () => {},
 }
 
-/** Ends the whole process group: neither a driver's socket nor a program of the run may keep it alive. */
-const end = (): void => void process.kill(-process.pid, 'SIGKILL')
+/** Ends the process with its children: neither a driver's socket nor a program of the run may keep it alive. */
+const end = killOwnTree
 
 const interrupt = (): void => current?.interrupt.abort(new Interrupted())
 

@@ -1,10 +1,9 @@
 /** The parent's end of a child process that executes jobs. Unlike a thread, it can be killed with all that it started. */
-import { type ChildProcess, fork } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
+import type { ChildProcess } from 'node:child_process'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import { duration } from '../../results/report/text.ts'
 import { monotonicMs } from '../clock.ts'
-import { failuresOf } from '../errors.ts'
+import { forkHelper, killTree } from '../platform.ts'
 import { backends } from '../run/backends.ts'
 import {
   type ExecutorOptions,
@@ -39,12 +38,9 @@ export class Runner {
 
   constructor({ cwd, printLine, observer }: RunnerOptions) {
     this.isObserved = observer !== undefined
-    this.child = fork(fileURLToPath(new URL('./runner-main.js', import.meta.url)), {
+    this.child = forkHelper(new URL('./runner-main.js', import.meta.url), {
       cwd,
-      // Its own process group: Ctrl-C reaches the parent alone, and one signal ends everything that a run started.
-      detached: true,
-      execArgv: [],
-      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+      stderr: 'inherit',
     })
     this.child.on('message', (message: FromRunner) => {
       if ('line' in message) return printLine?.(message.line)
@@ -75,7 +71,7 @@ export class Runner {
     const stop = (reason: Reason): void => {
       cause ??= reason
       this.send('interrupt')
-      killer ??= setTimeout(() => this.kill(), this.graceMs)
+      killer ??= setTimeout(() => killTree(this.child), this.graceMs)
     }
     const interrupt = (): void => stop(INTERRUPTION)
     const message = `the run did not end within ${duration(deadlineMs)}`
@@ -102,7 +98,7 @@ export class Runner {
   async close(): Promise<void> {
     this.isUsable = false
     this.send('close')
-    const timer = setTimeout(() => this.kill(), this.graceMs)
+    const timer = setTimeout(() => killTree(this.child), this.graceMs)
     await this.ended
     clearTimeout(timer)
   }
@@ -124,11 +120,7 @@ export class Runner {
     this.isUsable = false
     this.hasCrashed = true
     // Programs of the run may have outlived the process.
-    this.kill()
-  }
-
-  private kill(): void {
-    failuresOf(() => process.kill(-this.child.pid!, 'SIGKILL'))
+    killTree(this.child)
   }
 
   private send(message: ToRunner): void {

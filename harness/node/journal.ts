@@ -12,13 +12,13 @@ import {
   existsSync,
   fsync,
   fsyncSync,
-  ftruncateSync,
   openSync,
   readFileSync,
-  renameSync,
+  truncateSync,
   writeSync,
 } from 'node:fs'
 import { join } from 'node:path'
+import { replaceFile, syncFolder } from '../../results/platform.ts'
 import type { Storage } from '../plugin/program.ts'
 import { Content, type Write } from './content.ts'
 
@@ -121,7 +121,8 @@ export class Journal implements Storage {
     if (this.size === bytes.length) return
     const isWhole = bytes.includes('\n', this.size)
     if (isWhole) throw new Error(`${this.path} was changed at or after byte ${this.size}`)
-    ftruncateSync(this.file, this.size)
+    // By its path, because Windows cannot shorten a file that is open for appending.
+    truncateSync(this.path, this.size)
     fsyncSync(this.file)
   }
 
@@ -131,9 +132,10 @@ export class Journal implements Storage {
     const file = openSync(path, 'w')
     this.size = writeAll(file, [...this.content.writes()].map(encode).join(''))
     fsyncSync(file)
-    renameSync(path, this.path)
-    syncFolder(this.folder)
+    // Windows cannot replace an open file.
     closeSync(this.file)
+    replaceFile(path, this.path)
+    syncFolder(this.folder)
     this.file = file
     this.isDirty = false
     this.compactAt = Math.max(this.compactFrom, COMPACT_GROWTH * this.size)
@@ -166,11 +168,4 @@ const writeAll = (file: number, text: string): number => {
   const bytes = Buffer.from(text)
   for (let done = 0; done < bytes.length; ) done += writeSync(file, bytes, done)
   return bytes.length
-}
-
-/** A new file survives a power failure only after its folder is synced. */
-const syncFolder = (folder: string): void => {
-  const file = openSync(folder, 'r')
-  fsyncSync(file)
-  closeSync(file)
 }

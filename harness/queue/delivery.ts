@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
 import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
+import { isInside, relativePath } from '../../results/platform.ts'
 import { attempt, pointLatest } from '../../results/store.ts'
 import { EnvironmentError } from '../errors.ts'
 import type { RunResult } from '../executor/executor.ts'
@@ -35,7 +36,7 @@ export const collectFiles = (result: RunResult, from: string, to: string): Deliv
       bytes > MOST_BYTES
         ? `left out: ${stat.size} bytes are too many for the queue\n`
         : readFileSync(path, 'latin1').replaceAll(old!, () => fresh!)
-    const name = path.slice(from.length + 1) + (bytes > MOST_BYTES ? '.left-out' : '')
+    const name = relativePath(from, path) + (bytes > MOST_BYTES ? '.left-out' : '')
     files[name] = Buffer.from(text, 'latin1').toString('base64')
   }
   rmSync(folder, { recursive: true, force: true })
@@ -49,7 +50,7 @@ export const collectFiles = (result: RunResult, from: string, to: string): Deliv
 export const writeFiles = (files: Readonly<Record<string, string>>, store: string): void => {
   for (const [name, content] of Object.entries(files)) {
     const path = resolve(store, name)
-    if (!path.startsWith(`${resolve(store)}/`))
+    if (!isInside(store, path))
       throw new EnvironmentError(`a worker sent the file ${name}, which is outside its run`)
     attempt(path, 'cannot be written', () => {
       mkdirSync(dirname(path), { recursive: true })

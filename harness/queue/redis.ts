@@ -9,6 +9,7 @@ import { Redis } from 'ioredis'
 import type { z } from 'zod'
 import { type ClusterName, clusterNames } from '../../results/run-parameters.ts'
 import { codedMessageOf, EnvironmentError, UsageError } from '../errors.ts'
+import { findOnPath, hasSignals, ownTree } from '../platform.ts'
 import { succeeds } from '../promises.ts'
 import { BadEntry, parseEntry, type ReportBadEntry } from './entries.ts'
 import {
@@ -243,17 +244,20 @@ export interface LocalRedis {
 
 /** Starts a server on loopback that keeps nothing on disk. @throws EnvironmentError if none is installed */
 export const startLocalRedis = async (password: string): Promise<LocalRedis> => {
-  const find = 'command -v redis-server || command -v valkey-server'
-  const { stdout: server } = await execa('sh', ['-c', find], { reject: false })
-  if (!server)
+  if (!hasSignals)
     throw new EnvironmentError(
-      '--queue without an address needs redis-server or valkey-server: apt-get install redis-server',
+      '--queue without an address cannot start Redis on Windows: start one, and give its address',
+    )
+  const server = findOnPath('redis-server') ?? findOnPath('valkey-server')
+  if (server === undefined)
+    throw new EnvironmentError(
+      '--queue without an address needs redis-server or valkey-server: apt-get install redis-server, or brew install redis',
     )
   const port = await findFreePort()
   const options = ['--bind', '127.0.0.1', '--port', `${port}`, '--save', '', '--dir', tmpdir()]
   const argv = ['-c', UNTIL_END_OF_INPUT, 'sh', server, '-', ...options]
   // In a process group of its own, because results must still arrive after Ctrl-C.
-  const child = execa('sh', argv, { detached: true, reject: false, stdout: 'ignore' })
+  const child = execa('sh', argv, { ...ownTree, reject: false, stdout: 'ignore' })
   child.stdin.write(`${password}\n`)
   const address = `redis://:${password}@127.0.0.1:${port}`
   const stop = async (): Promise<void> => {

@@ -1,6 +1,7 @@
 /** Where a parameter names a workload, a fault or a template, it may name the user's file that exports one. */
 import { resolve } from 'node:path'
 import { defined } from '../../results/defined.ts'
+import { splitAtColons } from '../../results/platform.ts'
 import type { SystemSpec } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Catalog } from '../catalog.ts'
@@ -11,7 +12,7 @@ type Naming = Partial<Pick<RunParameters, 'workload' | 'faults' | 'template'>>
 
 /** Splits `FILE:key=value,…` before the colon. */
 const splitTemplate = (asked: string): readonly [name: string, rest: string] => {
-  const [name = ''] = asked.split(':')
+  const [name = ''] = splitAtColons(asked)
   return [name, asked.slice(name.length)]
 }
 

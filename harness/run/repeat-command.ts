@@ -1,13 +1,9 @@
 /** The command that repeats a run whose schedule follows from its seed or from a file. `schism replay` repeats all others. */
-import { quote } from 'shlex'
+import { formatVariables, quote } from '../../results/command-line.ts'
 import { formatParameters } from '../../results/run-parameters.ts'
 import { formatSystem } from '../../results/user-system.ts'
 import { formatPlugIns } from './own-files.ts'
 import type { RunRequest } from './request.ts'
-
-/** If the run has not stored a value, the shell takes its own, and stops if it has none. */
-const formatAssignment = ([name, value]: readonly [string, string | null]): string =>
-  `${name}=${value === null ? `"\${${name}?}"` : quote(value)}`
 
 /** @example formatTestCommand(request) // 'npx schism test etcd --workload register --time-limit 60 … --seed 7' */
 export const formatTestCommand = (request: RunRequest): string => {
@@ -23,11 +19,5 @@ export const formatTestCommand = (request: RunRequest): string => {
     ...(isQuiet ? ['--faults', 'none'] : []),
     ...Object.entries(options).flatMap(([name, value]) => ['--option', `${name}=${value}`]),
   ]
-  return [
-    // Shells refuse to set these variables and keep their own values, so `env` must set them.
-    ...(Object.keys(variables).some((name) => /^(E?UID|PPID)$/.test(name)) ? ['env'] : []),
-    ...Object.entries(variables).map(formatAssignment),
-    'npx schism test',
-    ...words.map(quote),
-  ].join(' ')
+  return [...formatVariables(variables), 'npx schism test', ...words.map(quote)].join(' ')
 }

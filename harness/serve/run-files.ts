@@ -1,8 +1,9 @@
 /** Serves the files of a run: as a list, as text, and as a zip archive. */
 import { createReadStream, type ReadStream, readdirSync, statSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { ZipFile } from 'yazl'
+import { relativePath } from '../../results/platform.ts'
 import type { Answer } from './answer.ts'
 
 export interface RunFile {
@@ -15,7 +16,7 @@ export interface RunFile {
 export const filesOf = (folder: string): readonly RunFile[] =>
   pathsIn(folder)
     .map((path) => ({
-      path: relative(folder, path),
+      path: relativePath(folder, path),
       bytes: statSync(path, { throwIfNoEntry: false })?.size ?? 0,
     }))
     .sort((a, b) => (a.path < b.path ? -1 : 1))

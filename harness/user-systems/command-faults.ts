@@ -7,8 +7,9 @@ import { z } from 'zod'
 import type { Evidence } from '../../checkers/shared/fault-events.ts'
 import { findNode } from '../cluster/cluster.ts'
 import { withTempFolder } from '../cluster/docker/temp-folder.ts'
-import { EnvironmentError, failuresOf, UsageError } from '../errors.ts'
+import { EnvironmentError, UsageError } from '../errors.ts'
 import { cleanText } from '../foreign-text.ts'
+import { isNotStarted, killTree, ownTree } from '../platform.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault } from '../plugin/fault.ts'
 import {
@@ -30,8 +31,10 @@ const COMMAND_MS = 30_000
 /** How long a fault may take to show or to go, and the pause between two looks; ms. */
 const EVIDENCE_MS = 10_000
 const LOOK_MS = 200
-/** The exit codes of a shell that cannot start a command, and of ssh without a connection. They say nothing about a fault. */
-const NO_ANSWER: readonly (number | undefined)[] = [126, 127, 255, undefined]
+
+/** A shell that cannot start a command, and ssh without a connection, say nothing about a fault. */
+const isAnswer = (exitCode: number | undefined): boolean =>
+  exitCode !== undefined && exitCode !== 255 && !isNotStarted(exitCode)
 
 /** @throws UsageError if a fault lacks one of its commands */
 export const commandFaults = (given: FaultCommands): ReadonlyMap<string, Fault> => {
@@ -97,7 +100,7 @@ const defineFault = (
         evidence,
         cluster,
         targets,
-        (code) => code !== 0 && !NO_ANSWER.includes(code),
+        (code) => code !== 0 && isAnswer(code),
       )
       if (found.held) return found
       // The end of the run heals them once more.
@@ -132,15 +135,16 @@ const runCommand = (template: string, cluster: Cluster, node: string) =>
     // A server that the command starts in the background would keep a pipe open, and die when schism closes it.
     const path = join(folder, 'output')
     const output = openSync(path, 'w')
-    // Detached, so that Ctrl-C does not cut a command short.
-    const shell = spawn(command, { shell: true, detached: true, stdio: ['ignore', output, output] })
+    const shell = spawn(command, { ...ownTree, shell: true, stdio: ['ignore', output, output] })
     closeSync(output)
-    const timer = setTimeout(
-      () => failuresOf(() => process.kill(-shell.pid!, 'SIGKILL')),
-      COMMAND_MS,
-    )
+    let isLate = false
+    const timer = setTimeout(() => {
+      isLate = true
+      killTree(shell)
+    }, COMMAND_MS)
     const [code] = await once(shell, 'exit').finally(() => clearTimeout(timer))
-    const exitCode: number | undefined = code ?? undefined
+    // On Windows a killed command ends with 1, which would read as its answer.
+    const exitCode: number | undefined = isLate ? undefined : (code ?? undefined)
     const ending =
       exitCode === undefined ? 'did not end by itself' : `ended with exit code ${exitCode}`
     const text = cleanText(readFileSync(path, 'utf8')).trim().slice(-200)

@@ -10,6 +10,8 @@ export interface OwnCluster {
   /** What a hunt may use unless the user names the faults. */
   readonly usualAbilities: readonly Ability[]
   readonly abilities: readonly Ability[]
+  /** @throws EnvironmentError if this host cannot inject one of these faults */
+  requireFaults?(names: readonly string[]): void
   /** Defaults for the parameters of a run. */
   defaults?(given: Partial<RunParameters>): Partial<RunParameters>
   createEnvironment(run: RunRecord): Environment

@@ -1,8 +1,8 @@
 /** Turns a program that speaks Maelstrom's protocol into a system: `schism test --program ./my-node --workload broadcast`. */
 
-import { accessSync, constants, readFileSync, statSync } from 'node:fs'
-import { basename, delimiter, extname, join, resolve } from 'node:path'
-import { split } from 'shlex'
+import { readFileSync } from 'node:fs'
+import { basename, extname, resolve } from 'node:path'
+import { splitCommand } from '../../results/command-line.ts'
 import { isClient } from '../../results/report/message-lines.ts'
 import { MOST_NODES } from '../../results/run-parameters.ts'
 import { type Catalog, find } from '../catalog.ts'
@@ -10,9 +10,20 @@ import { readInterpreter } from '../cluster/processes/interpreter.ts'
 import { programOptions } from '../cluster/processes/options.ts'
 import { processAbilities, processEnvironment } from '../cluster/processes/processes.ts'
 import { serviceNames } from '../cluster/processes/services.ts'
-import { failuresOf, UsageError } from '../errors.ts'
+import { EnvironmentError, failuresOf, UsageError } from '../errors.ts'
 import { readOwnOptions } from '../options.ts'
+import {
+  findOnPath,
+  findProgramFile,
+  findPython,
+  hasSignals,
+  isExecutable,
+  isFile,
+} from '../platform.ts'
 import type { System } from '../plugin/system.ts'
+import type { Topology } from '../plugin/topology.ts'
+import { random } from '../random.ts'
+import { topologyOf } from '../schedule/topology.ts'
 import { type OwnCluster, withoutContainers } from './own-cluster.ts'
 
 export interface ProgramSystem {
@@ -58,9 +69,12 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
     clients: { program: workload.open },
     claims: () => ({ program: workload.claim }),
   }
+  const requireFaults = (faults: readonly string[]): void =>
+    refusePauses(faults, catalog, topologyOf(system, usualNodes))
   const cluster: OwnCluster = {
     name: 'programs',
     abilities: processAbilities,
+    requireFaults,
     // Most programs keep nothing on disk, and Maelstrom delivers no message twice.
     usualAbilities: processAbilities.filter((one) => one !== 'processes' && one !== 'duplicate'),
     defaults: ({ nodes = usualNodes }) => ({
@@ -69,7 +83,8 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
       concurrency: 2 * nodes,
       operationTimeoutMs: 5000,
     }),
-    createEnvironment: ({ seed, members, options }) => {
+    createEnvironment: ({ seed, members, options, faults }) => {
+      requireFaults(faults)
       const setUp =
         workload.setUp?.(
           members.map(({ name }) => name),
@@ -90,6 +105,19 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
   }
 }
 
+/** @throws EnvironmentError on Windows, if one of the faults would freeze a node */
+const refusePauses = (names: readonly string[], { faults }: Catalog, topology: Topology): void => {
+  if (hasSignals) return
+  for (const name of names) {
+    const fault = faults.get(name)
+    const needs = fault?.needsFor?.(fault.plan(topology, random(0), 0)) ?? fault?.needs
+    if (needs?.includes('freezer'))
+      throw new EnvironmentError(
+        `fault ${name} is not available: Windows cannot pause a program; leave this fault out, or run schism in WSL`,
+      )
+  }
+}
+
 /** A name becomes a file among the logs, an address in messages, and a target of faults. @throws UsageError */
 const parseNodeNames = (text: string): readonly string[] => {
   const names = text.split(',')
@@ -99,51 +127,51 @@ const parseNodeNames = (text: string): readonly string[] => {
       throw wrong('expected a number of nodes, or names such as n1,n2,n3')
     if (isClient(name) || [...serviceNames, 'clients', 'messages'].includes(name))
       throw wrong(`${name} is reserved`)
-    if (names.indexOf(name) < nth) throw wrong(`${name} occurs twice`)
+    // macOS and Windows would give `a` and `A` the same files.
+    if (names.findIndex((other) => other.toLowerCase() === name.toLowerCase()) < nth)
+      throw wrong(`${name} occurs twice`)
   }
   return names
 }
 
 /** For scripts that cannot start by themselves. */
-const interpreters: Readonly<Record<string, string>> = {
-  ...{ '.js': process.execPath, '.mjs': process.execPath, '.cjs': process.execPath },
-  ...{ '.py': 'python3', '.rb': 'ruby', '.sh': 'bash' },
+const findInterpreter = (file: string): string | undefined => {
+  const ending = extname(file)
+  if (['.js', '.mjs', '.cjs'].includes(ending)) return process.execPath
+  if (ending === '.py') return findPython()
+  return { '.rb': 'ruby', '.sh': 'bash' }[ending]
 }
 
-const isFile = (path: string): boolean => {
-  try {
-    return statSync(path).isFile()
-  } catch {
-    return false
-  }
+/** The interpreter that the first line of a script names, looked for in the PATH, and its arguments. */
+const findNamedInterpreter = (words: readonly string[]): readonly string[] | undefined => {
+  const [named = '', ...flags] = words
+  if (basename(named) === 'env') return findNamedInterpreter(flags.filter((flag) => flag !== '-S'))
+  const command = named === '' ? undefined : findOnPath(basename(named))
+  return command === undefined ? undefined : [command, ...flags]
 }
-
-const isOnPath = (command: string): boolean =>
-  command === basename(command) &&
-  (process.env.PATH ?? '').split(delimiter).some((folder) => isFile(join(folder, command)))
 
 const findCommand = (program: string): readonly string[] => {
   const wrong = (why: string) => new UsageError(`--program ${program}: ${why}`)
-  const [unsplit] = isFile(program) ? [] : failuresOf(() => split(program))
+  const isWhole = findProgramFile(program) !== undefined
+  const [unsplit] = isWhole ? [] : failuresOf(() => splitCommand(program))
   if (unsplit !== undefined) throw wrong(unsplit)
-  const [first = '', ...rest] = isFile(program) ? [program] : split(program)
-  const isWindows = process.platform === 'win32'
-  if (!isFile(first)) {
-    if (isWindows || isOnPath(first)) return [first, ...rest]
-    throw wrong('no such file or command')
+  const [first = '', ...rest] = isWhole ? [program] : splitCommand(program)
+  const file = findProgramFile(first)
+  if (file === undefined) {
+    const command = findOnPath(first)
+    if (command === undefined) throw wrong('no such file or command')
+    return [command, ...rest]
   }
-  const isExecutable = failuresOf(() => accessSync(first, constants.X_OK)).length === 0
-  const interpreter = interpreters[extname(first)]
-  if (
-    interpreter !== undefined &&
-    (isWindows || !isExecutable || !readFileSync(first, 'utf8').startsWith('#!'))
-  )
-    return [interpreter, resolve(first), ...rest]
+  const argv = [resolve(file), ...rest]
+  const canStart = isExecutable(file)
+  const interpreter = findInterpreter(file)
+  if (interpreter !== undefined && (!canStart || !readFileSync(file, 'utf8').startsWith('#!')))
+    return [interpreter, ...argv]
   // The first line of a script often names the place that the interpreter has on its author's machine.
-  const [named = '', ...flags] = readInterpreter(first)
-  if (isExecutable && named !== '' && !isFile(named) && isOnPath(basename(named)))
-    return [basename(named), ...flags, resolve(first), ...rest]
-  if (isExecutable) return [resolve(first), ...rest]
+  const firstLine = readInterpreter(file)
+  const named = canStart && isFile(firstLine[0] ?? '') ? undefined : findNamedInterpreter(firstLine)
+  if (named !== undefined) return [...named, ...argv]
+  if (canStart) return argv
   throw wrong(
     "not executable: compile it, use chmod +x, or give a command such as 'java -jar node.jar'",
   )

@@ -12,6 +12,7 @@ import { setTimeout } from 'node:timers/promises'
 import { execa } from 'execa'
 import type { Support } from '../cluster/cluster.ts'
 import { EnvironmentError, failuresOf, messageOf } from '../errors.ts'
+import { findMachineObstacle, ownTree } from '../platform.ts'
 import type { Mailbox } from './mailbox.ts'
 import { mailboxLayout } from './protocol.ts'
 
@@ -63,10 +64,9 @@ export const hardware: readonly string[] = [
 
 /** Returns the version of QEMU. @throws EnvironmentError with what to install */
 export const requireQemu = async (): Promise<string> => {
-  if (process.platform !== 'linux' || process.arch !== 'x64')
-    throw new EnvironmentError(
-      `--cluster vm needs Linux on x86-64, found ${process.platform} on ${process.arch}`,
-    )
+  const obstacle = findMachineObstacle()
+  if (obstacle !== undefined)
+    throw new EnvironmentError(`--cluster vm ${obstacle}; --cluster docker works here`)
   const { stdout = '', stderr, exitCode } = await execa(PROGRAM, ['--version'], { reject: false })
   if (exitCode) throw new EnvironmentError(`${PROGRAM} does not start: ${messageOf(stderr)}`)
   const [version, major, minor] = /(\d+)\.(\d+)\.\d+/.exec(stdout) ?? []
@@ -156,8 +156,8 @@ export class Qemu {
       'setpriv',
       ['--pdeathsig', 'KILL', PROGRAM, ...listArguments(files, start)],
       {
+        ...ownTree,
         cwd: files.folder,
-        detached: true,
         stdio: ['pipe', 'pipe', 'pipe', mailbox.file, mailbox.console, 'pipe', 'pipe'],
       },
     )

@@ -1,13 +1,17 @@
 /** Finds the run that somebody means: its id, the beginning or the end of it, `latest`, or its folder. */
 import { existsSync, realpathSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { distance } from 'fastest-levenshtein'
-import { files, listRuns, runFolder, StoreError, storeFolders } from '../store.ts'
+import { withSlashes } from '../platform.ts'
+import { files, LATEST, listRuns, runFolder, StoreError, storeFolders } from '../store.ts'
 
 /** The folder of a run. @throws StoreError when there is none or more than one */
 export const resolveRun = (store: string, text: string): string => {
-  if (text.includes('/') || existsSync(join(text, files.run))) return asFolder(text)
-  if (text === 'latest') return latest(store)
+  // Some file systems have no links.
+  if (basename(text) === LATEST && text !== LATEST && !existsSync(text))
+    return latest(dirname(text))
+  if (withSlashes(text).includes('/') || existsSync(join(text, files.run))) return asFolder(text)
+  if (text === LATEST) return latest(store)
   const runs = [store, ...listInnerStores(store)].flatMap(listRuns)
   const begun = runs.filter(({ id }) => id.startsWith(text))
   const meant = begun.length > 0 ? begun : runs.filter(({ id }) => id.endsWith(text))
@@ -40,7 +44,7 @@ const asFolder = (path: string): string => {
 
 /** What the link points at: the run that began last, with a plan or not. */
 const latest = (store: string): string => {
-  const link = join(store, 'latest')
+  const link = join(store, LATEST)
   if (existsSync(link)) return runFolder(store, basename(realpathSync(link)))
   const [newest] = listRuns(store)
   if (newest === undefined) throw new StoreError(`${store}: no run yet`)

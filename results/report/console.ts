@@ -4,6 +4,7 @@
  * the paths and quoted logs are longer, so that they can be copied.
  */
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import chalk from 'chalk'
 import type { History } from '../../checkers/core/history/history.ts'
 import { errorsOf } from '../outcome.ts'
@@ -59,7 +60,7 @@ export const consoleReport = (report: ConsoleReport): string => {
   const [anomaly] = verdict.anomalies
   const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH }
   const shownProof = anomaly && proof(history, anomaly, findings.events, bounds)
-  const messageLog = `${folder}/logs/${MESSAGE_LOG}`
+  const messageLog = join(folder, 'logs', MESSAGE_LOG)
   const messages = anomaly !== undefined && existsSync(messageLog) ? messageLog : undefined
   const last = run?.cluster === 'vm' ? shownProof?.operations.at(-1) : undefined
   const inside = last && `${formatReplayCommand(folder)} --stop-at event:${last.index}`

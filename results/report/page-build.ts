@@ -5,10 +5,11 @@
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Rolldown } from 'vite'
+import { replaceFile } from '../platform.ts'
 
 /** Classic scripts, which share no names. */
 export interface PageFiles {
@@ -45,7 +46,7 @@ export const cachedPage = async (sources: string, cache: string): Promise<PageFi
   await mkdir(cache, { recursive: true })
   // Several tests may build at the same time, so each writes a file of its own and renames it.
   await writeFile(`${path}.${process.pid}`, JSON.stringify(made))
-  await rename(`${path}.${process.pid}`, path)
+  replaceFile(`${path}.${process.pid}`, path)
   return made.files
 }
 

@@ -1,6 +1,5 @@
 /** Notices when the process of a node ends without a signal from schism, and finds the reason in its log. */
 import { setMaxListeners } from 'node:events'
-import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Exit } from '../../../checkers/shared/fault-events.ts'
 import { defined } from '../../../results/defined.ts'
@@ -14,7 +13,12 @@ import type { DockerNode } from './node.ts'
 
 /** A shell, and the engine, report death by a signal as this plus the signal's number. */
 const SIGNALLED = 128
-const KILLED = SIGNALLED + constants.signals.SIGKILL
+/** The signals of Linux, from number 1. Those of `node:os` are the controller's, which macOS and Windows number differently. */
+const SIGNALS = `HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT
+  CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS`
+  .split(/\s+/)
+  .map((name) => `SIG${name}`)
+const KILLED = SIGNALLED + 1 + SIGNALS.indexOf('SIGKILL')
 
 const RETRY_MS = 100
 
@@ -135,9 +139,7 @@ const awaitExit = async (node: DockerNode, abortSignal: AbortSignal): Promise<nu
 const describeExit = async (life: Life, exitCode: number): Promise<Exit> => {
   const { node, startedAt, startedMs } = life
   const [{ State }, output] = await Promise.all([inspectNode(node), readOutput(node, startedAt)])
-  const signal = Object.entries(constants.signals).find(
-    ([, number]) => SIGNALLED + number === exitCode,
-  )?.[0]
+  const signal = SIGNALS[exitCode - SIGNALLED - 1]
   // A server does not send these signals to itself.
   const isKilled = signal === 'SIGKILL' || signal === 'SIGTERM'
   const killer = State.OOMKilled ? 'lack-of-memory' : 'outsider'

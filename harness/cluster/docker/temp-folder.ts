@@ -2,6 +2,7 @@
 import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { isBusy } from '../../../results/platform.ts'
 import { wallTime } from '../../clock.ts'
 import { findLiveness, ownController } from './controller.ts'
 
@@ -53,5 +54,8 @@ export const removeFolder = async (folder: string): Promise<void> => {
   const inside = points.filter((point) => point.startsWith(`${folder}/`)).toReversed()
   // execa is loaded only if it is needed, because every run comes here.
   for (const point of inside) await (await import('execa')).execa('umount', ['-l', point])
-  await rm(folder, { recursive: true, force: true })
+  await rm(folder, { recursive: true, force: true, maxRetries: 3 }).catch((error: unknown) => {
+    // A server that a command has started may still have a file open. `schism clean` removes the folder later.
+    if (!isBusy(error)) throw error
+  })
 }

@@ -1,9 +1,16 @@
-/** One node of a user's program: a process group that reads messages on standard input and prints messages on standard output. */
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+/** One node of a user's program: a process that reads messages on standard input and prints messages on standard output. */
+import type { ChildProcessWithoutNullStreams } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
 import type { Exit, Observation } from '../../../checkers/shared/fault-events.ts'
 import { type Clock, milliseconds, sleep } from '../../clock.ts'
+import {
+  askToEnd,
+  countMemoryKills,
+  isPaused,
+  killTree,
+  signalTree,
+  spawnProgram,
+} from '../../platform.ts'
 import type { Ending, ProcessState } from '../../plugin/capabilities/processes.ts'
 import type { Message } from '../../plugin/program.ts'
 import { quoteLoggedError } from '../logged-error.ts'
@@ -29,14 +36,6 @@ const MOST_UNREAD = 2 ** 25
 const MOST_HELD = 10_000
 /** How long the last output of a process may take to arrive after its end. */
 const DRAIN_MS = 500
-export const HAS_SIGNALS = process.platform !== 'win32'
-
-/** How many processes the kernel has killed for lack of memory since it started; 0 if it does not say. */
-const countMemoryKills = (): number => {
-  const counters = existsSync(VM_STATISTICS) ? readFileSync(VM_STATISTICS, 'utf8') : ''
-  return Number(/^oom_kill (\d+)/m.exec(counters)?.[1] ?? 0)
-}
-const VM_STATISTICS = '/proc/vmstat'
 
 export class ProgramNode {
   readonly errors = new ErrorOutput()
@@ -71,11 +70,7 @@ export class ProgramNode {
   start(): void {
     const { argv, clock, printed, changed } = this.context
     mkdirSync(this.folder, { recursive: true })
-    // In a group of its own, Ctrl-C does not reach it, and signals also reach what a script has started.
-    const child = spawn(argv[0]!, argv.slice(1), {
-      detached: HAS_SIGNALS,
-      env: { ...process.env, SCHISM_DATA: this.folder },
-    })
+    const child = spawnProgram(argv, { ...process.env, SCHISM_DATA: this.folder })
     const memoryKills = countMemoryKills()
     this.startedAt = clock.now()
     this.child = child
@@ -92,7 +87,7 @@ export class ProgramNode {
       this.fail(`cannot be started: ${code === 'ENOENT' ? explainMissing(argv[0]!) : message}`),
     )
     child.on('exit', () => {
-      this.signal('SIGKILL')
+      killTree(child)
       // A process that has left the group may keep the pipes open.
       setTimeout(() => [child.stdout.destroy(), child.stderr.destroy()], DRAIN_MS).unref()
     })
@@ -120,16 +115,16 @@ export class ProgramNode {
     return undefined
   }
 
-  /** Sends SIGTERM, and SIGKILL after the grace period; without one, only SIGKILL. */
+  /** Asks the process to end, and kills it after the grace period; without one, it only kills it. */
   async end(graceMs = 0): Promise<Ending> {
     const { clock } = this.context
     const begun = clock.now()
     let by: Ending['by'] = this.child === undefined ? 'was gone' : 'itself'
     this.isEnding = true
-    if (graceMs > 0) this.signal('SIGTERM')
+    if (graceMs > 0 && this.child !== undefined) askToEnd(this.child)
     const cancel = clock.after(milliseconds(graceMs), () => {
       by = 'killed'
-      this.signal('SIGKILL')
+      if (this.child !== undefined) killTree(this.child)
     })
     await this.ended
     cancel()
@@ -144,21 +139,14 @@ export class ProgramNode {
   }
 
   resume(): void {
-    if (HAS_SIGNALS) this.signal('SIGCONT')
+    this.signal('SIGCONT')
   }
 
   /** Asks the kernel. */
   async readState(): Promise<ProcessState> {
     const { pid } = this
     if (pid === undefined) return { state: 'gone', pid, cpuNs: undefined }
-    const stat = await readFile(`/proc/${pid}/stat`, 'utf8').then(
-      (text) => text.slice(text.lastIndexOf(')') + 2),
-      async () => {
-        const { execa } = await import('execa')
-        return (await execa('ps', ['-o', 'state=', '-p', `${pid}`], { reject: false })).stdout
-      },
-    )
-    return { state: /^\s*T/.test(stat) ? 'paused' : 'running', pid, cpuNs: undefined }
+    return { state: (await isPaused(pid)) ? 'paused' : 'running', pid, cpuNs: undefined }
   }
 
   /** A sentence about this node, followed by its last output. */
@@ -209,11 +197,7 @@ export class ProgramNode {
   }
 
   private signal(signal: NodeJS.Signals): void {
-    try {
-      if (this.pid !== undefined) process.kill(HAS_SIGNALS ? -this.pid : this.pid, signal)
-    } catch {
-      // The group has ended.
-    }
+    if (this.child !== undefined) signalTree(this.child, signal)
   }
 
   private release(): void {

@@ -1,6 +1,5 @@
 /** A cluster of processes on this machine that speak Maelstrom's protocol. It needs no containers and no privileges. */
 
-import { spawn } from 'node:child_process'
 import { mkdtempSync } from 'node:fs'
 import { readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -8,6 +7,7 @@ import { join } from 'node:path'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
 import { type Clock, milliseconds, realClock, sleep, wallTime } from '../../clock.ts'
 import { EnvironmentError, NotReady } from '../../errors.ts'
+import { hasSignals, startWatchdog } from '../../platform.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { PrintedLine } from '../../plugin/capabilities/logs.ts'
 import type { Conversation } from '../../plugin/capabilities/messages.ts'
@@ -15,15 +15,23 @@ import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Body } from '../../plugin/program.ts'
 import { random } from '../../random.ts'
 import type { ClusterRequest, Environment, NodeWatch, RunningCluster } from '../cluster.ts'
+import { removeFolder } from '../docker/temp-folder.ts'
 import { simLinks, simTraffic } from '../sim/capabilities.ts'
-import { HAS_SIGNALS, ProgramNode, type ProgramNodeContext } from './node.ts'
+import { ProgramNode, type ProgramNodeContext } from './node.ts'
 import type { ProgramOptions } from './options.ts'
 import { quote } from './output.ts'
 import { Router } from './router.ts'
 
 export const processAbilities: readonly Ability[] = [
-  ...(['partition', 'hold', 'loss', 'delay', 'duplicate', 'reorder', 'rate', 'processes'] as const),
-  ...(HAS_SIGNALS ? (['freezer'] as const) : []),
+  'partition',
+  'hold',
+  'loss',
+  'delay',
+  'duplicate',
+  'reorder',
+  'rate',
+  'processes',
+  'freezer',
 ]
 
 export interface ProgramRun {
@@ -37,10 +45,6 @@ export interface ProgramRun {
 
 /** How long a node may take to end after SIGTERM, ms. */
 const GRACE_MS = 2000
-
-/** Kills the process groups of its last line of input, and removes a folder, when schism ends in whatever way. */
-const WATCHDOG =
-  'while read -r line; do groups=$line; done; for group in $groups; do kill -s KILL -- "-$group"; done; rm -rf "$0"'
 
 export const processEnvironment = (program: ProgramRun): Environment => {
   const clock = realClock()
@@ -56,12 +60,7 @@ class ProcessCluster {
   private readonly nodes: ReadonlyMap<string, ProgramNode>
   private readonly router: Router
   private readonly folder = mkdtempSync(join(tmpdir(), 'schism-nodes-'))
-  private readonly watchdog = HAS_SIGNALS
-    ? spawn('sh', ['-c', WATCHDOG, this.folder], {
-        detached: true,
-        stdio: ['pipe', 'ignore', 'ignore'],
-      })
-    : undefined
+  private readonly watchdog = startWatchdog(this.folder)
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private readonly conversations = new Set<Conversation>()
   /** The last start of each node. */
@@ -80,7 +79,6 @@ class ProcessCluster {
     private readonly request: ClusterRequest,
     private readonly clock: Clock,
   ) {
-    this.watchdog?.stdin.on('error', () => {})
     const context: ProgramNodeContext = {
       ...{ argv: program.argv, clock },
       send: (message, from) => this.router.sendFromNode(message, from),
@@ -94,8 +92,7 @@ class ProcessCluster {
         // The run ends, so nobody needs to wait for answers.
         for (const conversation of this.conversations) void conversation.close()
       },
-      changed: () =>
-        this.watchdog?.stdin.write(`${this.all.flatMap(({ pid }) => pid ?? []).join(' ')}\n`),
+      changed: () => this.watchdog.watch(this.all.flatMap(({ pid }) => pid ?? [])),
     }
     const names = request.system.members(request.nodes).map(({ name }) => name)
     this.nodes = new Map(
@@ -151,8 +148,8 @@ class ProcessCluster {
       down: async () => {
         router.close()
         await Promise.all(this.all.map((node) => node.end()))
-        this.watchdog?.stdin.end()
-        await rm(this.folder, { recursive: true, force: true })
+        this.watchdog.stop()
+        await removeFolder(this.folder)
       },
     }
   }
@@ -191,7 +188,7 @@ class ProcessCluster {
       // Faults act on the whole group of processes.
       list: async () => [],
       signal: async () => {},
-      wipe: onEach(({ folder }) => rm(folder, { recursive: true, force: true })),
+      wipe: onEach(({ folder }) => rm(folder, { recursive: true, force: true, maxRetries: 5 })),
       isWiped: async (name) =>
         (await readdir(this.nodes.get(name)!.folder).catch(() => [])).length === 0,
     }
@@ -264,7 +261,8 @@ class ProcessCluster {
     // Requests that a failure has cut short say nothing about the program.
     if (this.hasFailed) return
     const endings = await Promise.all(this.all.map((node) => node.end(GRACE_MS)))
-    const deaf = this.all.find((_, nth) => endings[nth]!.by === 'killed')
+    // A program need not end with its input, which is all that Windows can tell it.
+    const deaf = this.all.find((_, nth) => hasSignals && endings[nth]!.by === 'killed')
     const loud = this.all.find(({ errors }) => errors.omitted > 1e7)
     for (const message of [
       ...mistakes,

@@ -1,8 +1,8 @@
 /** The user's end of the process that owns a cluster. It keeps the user's process alive only while a call is under way. */
-import { type ChildProcess, fork } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
+import type { ChildProcess } from 'node:child_process'
 import type { Reason } from '../../../results/outcome.ts'
 import { EnvironmentError, FaultWithoutEffect, NotReady, UsageError } from '../../errors.ts'
+import { forkHelper } from '../../platform.ts'
 import type { FromOwner, Operations } from './messages.ts'
 import type { AttachOptions } from './types.ts'
 
@@ -20,13 +20,8 @@ export class Connection {
   constructor({ signal, onProgress }: AttachOptions) {
     signal?.throwIfAborted()
     this.signal = signal
-    this.child = fork(fileURLToPath(new URL('./owner-main.js', import.meta.url)), {
-      // In its own process group it survives Ctrl-C, and a test runner that kills the group of its worker.
-      detached: true,
-      execArgv: [],
-      // With an inherited pipe, whoever reads the test's output would wait for the clean-up too.
-      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-    })
+    // It inherits no pipe, or whoever reads the test's output would wait for the clean-up too.
+    this.child = forkHelper(new URL('./owner-main.js', import.meta.url))
     this.child.on('message', (message: FromOwner) => {
       if ('line' in message) onProgress?.(message.line)
       else if ('crash' in message) this.end ??= message.crash

@@ -5,6 +5,7 @@
  */
 import { classifyError } from '../../classify-error.ts'
 import { cleanText } from '../../foreign-text.ts'
+import { killOwnTree } from '../../platform.ts'
 import { succeeds } from '../../promises.ts'
 import type { FromOwner, ToOwner } from './messages.ts'
 import { Owner } from './owner.ts'
@@ -15,8 +16,8 @@ const send = (message: FromOwner): Promise<unknown> =>
 
 const owner = new Owner((line) => void send({ line: cleanText(line) }))
 
-/** Ends the whole process group: neither a driver's socket nor a build may keep it alive. */
-const end = (): void => void process.kill(-process.pid, 'SIGKILL')
+/** Ends the process with its children: neither a driver's socket nor a build may keep it alive. */
+const end = killOwnTree
 
 const close = (): void => void succeeds(owner.stop()).then(end)
 

@@ -94,6 +94,7 @@ const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise
   const { planFile, options } = request
   nameSchedule(planFile, parameters)
   const cluster = await chooseCluster(found, asked, () => true)
+  found.cluster?.requireFaults?.(parameters.faults ?? [])
   const name = workload && nameWorkload(workload, found.catalog)
   return {
     ...found.spec,

@@ -2,12 +2,13 @@
  * The caller's end of a call. The work takes place in another process (`main.ts`), so that drivers, the user's files,
  * variables for secrets and uncaught errors never touch the process of the user's tests, whose timers may even be fake.
  */
-import { fork } from 'node:child_process'
-import { relative } from 'node:path'
+import { isAbsolute } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { conclude, exitCodeOf, exitCodes, INTERRUPTION } from '../../../results/outcome.ts'
-import { failuresOf, UsageError } from '../../errors.ts'
+import { relativePath } from '../../../results/platform.ts'
+import { UsageError } from '../../errors.ts'
+import { forkHelper, killTree } from '../../platform.ts'
 import type { RunEvent } from './events.ts'
 import type { Ending, FromCall, ToCall } from './main.ts'
 import type { CommonOptions } from './options.ts'
@@ -45,8 +46,8 @@ const toPlainData = (name: string, data: object): unknown =>
         )
       if (typeof value === 'bigint') return String(value)
       if (typeof value !== 'string' || !value.startsWith('file://')) return value
-      const path = relative(process.cwd(), fileURLToPath(value))
-      return path.startsWith('../') ? path : `./${path}`
+      const path = relativePath(process.cwd(), fileURLToPath(value))
+      return path.startsWith('../') || isAbsolute(path) ? path : `./${path}`
     }),
   )
 
@@ -61,15 +62,13 @@ const performApart = async (
   request: Call,
   { signal, onEvent, env }: CommonOptions,
 ): Promise<Ending> => {
-  const child = fork(fileURLToPath(new URL('./main.js', import.meta.url)), {
+  const child = forkHelper(new URL('./main.js', import.meta.url), {
     env: { ...process.env, ...env },
-    // Ctrl-C and a test runner's signals must not end it before it has cleaned up.
-    detached: true,
-    execArgv: [],
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    stdout: 'pipe',
+    stderr: 'pipe',
   })
   const send = (message: ToCall): void => void child.send(message, () => {})
-  const kill = (): void => void failuresOf(() => process.kill(-child.pid!, 'SIGKILL'))
+  const kill = (): void => killTree(child)
   const thrown: unknown[] = []
   let ending: Ending | undefined
   let hasRuns = false

@@ -7,6 +7,7 @@ import { classifyError } from '../../classify-error.ts'
 import { Interrupted } from '../../errors.ts'
 import { cleanText, mapTexts } from '../../foreign-text.ts'
 import { guardOutput } from '../../output-guard.ts'
+import { killOwnTree } from '../../platform.ts'
 import { classifyUncaught } from '../../uncaught.ts'
 import type { RunEvent } from './events.ts'
 import { observeWith } from './observe.ts'
@@ -26,9 +27,8 @@ const abort = (): void => controller.abort(new Interrupted())
 const send = (message: FromCall): Promise<unknown> =>
   new Promise((sent) => process.send!(mapTexts(message, cleanText), sent))
 
-/** Ends the whole process group, because a user's file may have opened a socket or started a program. */
-const endWith = (ending: Ending): void =>
-  void send(ending).then(() => process.kill(-process.pid, 'SIGKILL'))
+/** Ends the process with its children, because a user's file may have opened a socket or started a program. */
+const endWith = (ending: Ending): void => void send(ending).then(killOwnTree)
 
 process.on('message', (message: ToCall) => {
   if (message === 'abort') return abort()

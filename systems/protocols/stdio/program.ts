@@ -4,7 +4,7 @@
  * printed to standard error.
  */
 import { execa } from 'execa'
-import { BrokenClient, type Json } from '../../../harness/index.ts'
+import { BrokenClient, isNotStarted, type Json, killTree, ownTree } from '../../../harness/index.ts'
 
 /** How long a program may take to start and answer `init`, ms. */
 const INIT_MS = 10_000
@@ -19,9 +19,6 @@ const QUOTED_LENGTH = 200
 const KEPT_ERRORS = 8192
 
 export type Message = Readonly<Record<string, unknown>>
-
-/** The exit codes of a shell that cannot start a command. */
-const notStarted: readonly (number | undefined)[] = [126, 127]
 
 /** The program ended. While the system starts, the reason may be that it could not connect. */
 export class EndedProgram extends BrokenClient {}
@@ -43,12 +40,12 @@ export class Program {
     private readonly node: string,
   ) {
     this.child = execa(command, {
+      ...ownTree,
       shell: true,
       reject: false,
       buffer: false,
       stdin: 'pipe',
-      // A process group of its own, so that Ctrl-C does not end it, and `kill` also ends what the shell started.
-      detached: true,
+      cleanup: false,
     })
     // Writing fails after the program has ended, which `ended` reports.
     this.child.stdin.on('error', () => {})
@@ -61,7 +58,7 @@ export class Program {
 
   /** Whether the shell could not start it at all. */
   get isMissing(): boolean {
-    return notStarted.includes(this.child.exitCode ?? undefined)
+    return isNotStarted(this.child.exitCode, this.errors)
   }
 
   /** Tells the program where to connect. @throws its error; BrokenClient */
@@ -90,7 +87,7 @@ export class Program {
     const { waiting } = this
     this.waiting = undefined
     waiting?.reject(this.broken)
-    this.kill()
+    killTree(this.child)
     return this.broken
   }
 
@@ -99,18 +96,8 @@ export class Program {
     if (this.closed) return
     this.closed = true
     this.child.stdin.end()
-    const patience = setTimeout(() => this.kill(), END_MS)
+    const patience = setTimeout(() => killTree(this.child), END_MS)
     void this.child.finally(() => clearTimeout(patience))
-  }
-
-  private kill(): void {
-    const { pid } = this.child
-    if (pid === undefined) return
-    try {
-      process.kill(-pid, 'SIGKILL')
-    } catch {
-      // It has ended.
-    }
   }
 
   private read(text: string): void {
@@ -144,7 +131,7 @@ export class Program {
   }
 
   private lastErrors(): readonly string[] {
-    const lines = this.errors.split('\n').filter((line) => line.trim() !== '')
+    const lines = this.errors.split(/\r?\n/).filter((line) => line.trim() !== '')
     if (lines.length === 0) return ['  (it printed nothing on standard error)']
     return lines.slice(-QUOTED_LINES).map((line) => `  ${line}`)
   }

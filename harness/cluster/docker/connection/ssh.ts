@@ -5,6 +5,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import { ownTree } from '../../../platform.ts'
 import type { SshEndpoint } from './endpoint.ts'
 
 /** A run opens dozens of connections, so none may ask a question. A server that falls silent is given up after 30 s. */
@@ -33,10 +34,7 @@ export class SshStream extends Duplex {
     super({ allowHalfOpen: false })
     const options = OPTIONS.flatMap((option) => ['-o', option])
     // Ctrl-C must not reach ssh: the run still needs the engine to heal and clean up. ssh ends when its input does.
-    this.child = spawn('ssh', [...options, '-T', ...destination, ...command], {
-      detached: process.platform !== 'win32',
-      windowsHide: true,
-    })
+    this.child = spawn('ssh', [...options, '-T', ...destination, ...command], ownTree)
     const { stdin, stdout, stderr } = this.child
     this.child.on('error', (error) => this.destroy(error))
     // A write fails only because ssh has ended, and its exit code says more.

@@ -1,0 +1,51 @@
+/** Writes and reads command lines for the shells of this machine. It is apart from `platform.ts`, which even `--help` loads. */
+import { quote as quoteForPosix, split as splitForPosix } from 'shlex'
+import { isWindows } from './platform.ts'
+
+/** Double quotes mean the same to cmd.exe and PowerShell, unless they contain one of these. Such a word is quoted for PowerShell. */
+const SPECIAL_IN_DOUBLE_QUOTES = /["$`%!\u201c-\u201e]|\\$/
+
+const quoteForPowerShell = (word: string): string =>
+  `'${word.replaceAll(/['\u2018-\u201b]/g, '$&$&')}'`
+
+const quoteForWindows = (word: string): string => {
+  if (/^[\w+=:./\\-]+$/.test(word)) return word
+  return SPECIAL_IN_DOUBLE_QUOTES.test(word) ? quoteForPowerShell(word) : `"${word}"`
+}
+
+/** Quotes a word of a command that the user may paste into a shell on this machine. */
+export const quote = (word: string): string =>
+  isWindows ? quoteForWindows(word) : quoteForPosix(word)
+
+const QUOTED = /"([^"]*)"|'((?:[^']|'')*)'/g
+
+/** The reverse of `quote`. On Windows a backslash is part of a path, and escapes nothing. @throws if a quote is not closed */
+export const splitCommand = (line: string): readonly string[] => {
+  if (!isWindows) return splitForPosix(line)
+  if (/["']/.test(line.replaceAll(QUOTED, ''))) throw new Error('a quote is not closed')
+  const words = line.match(new RegExp(`(?:${QUOTED.source}|\\S)+`, 'g')) ?? []
+  return words.map((word) =>
+    word.replaceAll(QUOTED, (_, double, single) => double ?? single.replaceAll("''", "'")),
+  )
+}
+
+/**
+ * The words before a command that set its variables; on Windows for PowerShell.
+ * @param variables null: the shell takes its own value, and a POSIX shell stops if it has none
+ */
+export const formatVariables = (
+  variables: Readonly<Record<string, string | null>>,
+): readonly string[] => {
+  const entries = Object.entries(variables)
+  if (isWindows)
+    return entries.flatMap(([name, value]) =>
+      value === null ? [] : `$env:${name}=${quoteForPowerShell(value)};`,
+    )
+  return [
+    // Shells refuse to set these variables and keep their own values, so `env` must set them.
+    ...(entries.some(([name]) => /^(E?UID|PPID)$/.test(name)) ? ['env'] : []),
+    ...entries.map(
+      ([name, value]) => `${name}=${value === null ? `"\${${name}?}"` : quote(value)}`,
+    ),
+  ]
+}
