@@ -3,10 +3,12 @@ import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { whyNoEngine } from './harness/cluster/docker/engine.ts'
+import { findOnPath } from './harness/platform.ts'
 import ClosingLine from './scripts/closing-line.ts'
 import { plainExports } from './scripts/plain-exports.ts'
+import { listUnportableTests } from './scripts/unportable-tests.ts'
 
-const exclude = ['node_modules/**', 'dist/**', 'results/runs/**']
+const exclude = ['node_modules/**', 'dist/**', 'results/runs/**', ...listUnportableTests()]
 
 /** Node loads the built code itself. */
 const server = { deps: { external: [/\/dist\//] } }
@@ -80,10 +82,11 @@ const browser = {
   },
 }
 
-/** Tests that this machine cannot run are left out loudly; in CI that is a failure. */
+/** Tests that this machine cannot run are left out loudly; in CI that is a failure, unless the job allows it. */
 const unless = (missing: boolean, what: string): boolean => {
   if (!missing) return true
-  if (process.env.CI === 'true') throw new Error(`CI runs every test, but ${what}`)
+  if (process.env.CI === 'true' && process.env.SCHISM_MAY_SKIP !== 'true')
+    throw new Error(`CI runs every test, but ${what}`)
   console.warn(`\n  SKIPPED: ${what}\n`)
   return false
 }
@@ -97,7 +100,7 @@ const qemu = unless(
 // .ci/run starts the test of the machine by itself, long before the others.
 if (!qemu || process.env.SCHISM_MACHINE_APART) docker.test.exclude = [...exclude, 'harness/vm/**']
 const redis = unless(
-  !(process.env.PATH ?? '').split(':').some((folder) => existsSync(`${folder}/redis-server`)),
+  findOnPath('redis-server') === undefined,
   'there is no Redis, so no test uses a queue (apt-get install redis-server)',
 )
 if (!redis)

@@ -1,0 +1,39 @@
+# NOT YET RUN: this workflow has been checked with actionlint, but never on GitHub. docs/platforms.md says what was run where.
+# `.ci/run` is the whole check, with containers, a browser and the deterministic machine.
+name: test
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+        node: [20, 22, 24]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    env:
+      # These machines lack QEMU, and some lack an engine and Redis. The log names the tests that are left out.
+      SCHISM_MAY_SKIP: 'true'
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - run: npm ci --ignore-scripts --no-audit --no-fund
+      - run: npm run build
+      - name: Find a seeded bug in a simulation
+        run: node bin/schism.mjs hunt raft --bug RA3 --faults partition --expect violation:stale-read
+      - name: Test a program
+        run: node bin/schism.mjs test --program examples/program/node.mjs --workload broadcast --faults partition
+      - run: node node_modules/vitest/vitest.mjs run --project unit
+      # Only the Linux machines have an engine for Linux containers.
+      - name: Lose writes in containers
+        if: runner.os == 'Linux'
+        run: npm start

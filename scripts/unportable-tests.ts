@@ -1,0 +1,47 @@
+/**
+ * Test files that are left out on macOS and Windows, because the tests themselves need what these systems lack. The lists come
+ * from a run under Wine and from reading, so a real machine may add to them.
+ */
+
+/** They use 127.0.0.2, GNU tar, or the programs for Linux containers. */
+const linuxOnly = [
+  'harness/cluster/docker/{node,programs}',
+  'harness/cluster/docker/tunnel/tunnel',
+  'harness/vm/machine',
+]
+
+const posixOnly = [
+  // They start a POSIX shell, its tools or `#!` scripts, or send signals.
+  'harness/cli/{campaign,ci,commands,complete,exit-codes,hunt,workflows}',
+  'harness/compose/interpolate',
+  'harness/library/{docs,run/run}',
+  'harness/queue/*',
+  'harness/uncaught',
+  'harness/user-systems/{hosts,programs}',
+  'systems/protocols/stdio/stdio',
+  'results/store',
+  // They make symbolic links or Unix sockets, or read the modes of files.
+  'harness/cluster/docker/{context,local-files,connection/connection}',
+  'harness/compose/rights',
+  'harness/minimize/minimize',
+  'harness/replay/received',
+  'harness/serve/server',
+  'results/archive/index',
+  // They expect POSIX paths or quotes, or put a path into source code.
+  'harness/behaviour',
+  'harness/cli/{check-etcd-report,secrets,system-options}',
+  'harness/cluster/docker/temp-folder',
+  'harness/compose/compose',
+  'harness/replay/findings',
+  'harness/user-systems/{drivers,misbehaviour,odd-compose-files,resolve}',
+  'scripts/{docs,api/api}',
+]
+
+/** Patterns for Vitest's `exclude`. Names them on the terminal, so that nobody takes a part of the suite for all of it. */
+export const listUnportableTests = (): readonly string[] => {
+  const { platform } = process
+  if (platform === 'linux') return []
+  const names = platform === 'win32' ? [...linuxOnly, ...posixOnly] : linuxOnly
+  console.warn(`\n  SKIPPED: these tests do not run on ${platform}: ${names.join(' ')}\n`)
+  return names.map((name) => `${name}.test.ts`)
+}
