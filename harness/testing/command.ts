@@ -49,7 +49,9 @@ const run = async (args: readonly string[], { cwd, env }: Surroundings): Promise
     globalThis.console = before.console
     chalk.level = before.level
     process.chdir(before.cwd)
-    process.env = before.env
+    // In place: a plain object would hide later changes from `homedir` and `tmpdir`, in all tests that share this process.
+    for (const name of Object.keys(process.env)) if (!(name in before.env)) delete process.env[name]
+    Object.assign(process.env, before.env)
   }
 }
 
