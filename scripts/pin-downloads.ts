@@ -1,7 +1,7 @@
 /**
- * `npx tsx scripts/pin-downloads.ts`: adds to `downloads.lock.json` the digests that it lacks, and drops those that no system
- * needs. It never changes a digest; to renew one, remove its line first. Needs micromamba, and for base images an engine that
- * reaches a registry.
+ * `npx tsx scripts/pin-downloads.ts [amd64|arm64]`: adds to `downloads.lock.json` the digests that it lacks, and drops
+ * those that no system needs. It never changes a digest; to renew one, remove its line first. Needs micromamba, and for
+ * base images an engine that reaches a registry. Only conda-forge's files depend on the processor, amd64 by default.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,16 +14,20 @@ import {
   PINS_FILE,
   readPins,
 } from '../harness/cluster/docker/pins.ts'
+import { findSource, toCondaPlatform } from '../harness/cluster/docker/processor.ts'
 import { withTempFolder } from '../harness/cluster/docker/temp-folder.ts'
 import { messageOf } from '../harness/errors.ts'
 import { debianReleases } from '../harness/plugin/container.ts'
 
+const [processor = 'amd64'] = process.argv.slice(2)
+const platform = toCondaPlatform(processor)
 const old = readPins()
 const { systems } = await loadCatalog()
 const images = [...systems.values()].flatMap(({ image, versions = {} }) => [
   image,
   ...Object.values(versions),
 ])
+const listSources = (one: string) => images.flatMap((image) => findSource(image, one) ?? [])
 const condaFiles = { ...old.condaFiles }
 
 /** Keeps the known pins of these names, and asks for the others. */
@@ -56,7 +60,14 @@ const askNpm = async (name: string): Promise<string> => {
 const askConda = async (packages: readonly string[], folder: string): Promise<string> => {
   const places = ['--root-prefix', folder, '--prefix', join(folder, 'unused')]
   const options = ['--dry-run', '--json', '--yes', '--no-rc', '--channel', 'conda-forge']
-  const { stdout } = await execa('micromamba', ['create', ...options, ...places, ...packages])
+  const { stdout } = await execa('micromamba', [
+    'create',
+    ...options,
+    '--platform',
+    platform,
+    ...places,
+    ...packages,
+  ])
   const files: { subdir: string; fn: string; sha256?: string }[] = JSON.parse(stdout).actions.LINK
   for (const { subdir, fn, sha256 } of files) {
     if (!sha256) throw new Error(`conda-forge has no SHA-256 for ${fn}`)
@@ -71,19 +82,22 @@ const baseImages = await complete(
 )
 const npm = await complete(
   old.npm,
-  images.filter((image) => 'npm' in image).map(({ npm }) => [npm, () => askNpm(npm)]),
+  ['amd64', 'arm64']
+    .flatMap(listSources)
+    .filter((image) => 'npm' in image)
+    .map(({ npm }) => [npm, () => askNpm(npm)]),
 )
 const ownRequests = await withTempFolder((folder) =>
   complete(
     old.condaRequests,
-    images
+    listSources(processor)
       .filter((image) => 'conda' in image)
-      .map(({ conda }) => [nameCondaRequest(conda), () => askConda(conda, folder)]),
+      .map(({ conda }) => [nameCondaRequest(conda, platform), () => askConda(conda, folder)]),
   ),
 )
-// Machines with another processor have pinned these.
+// These are for another processor.
 const otherRequests = Object.entries(old.condaRequests).filter(
-  ([name]) => !name.startsWith(nameCondaRequest([])),
+  ([name]) => !name.startsWith(nameCondaRequest([], platform)),
 )
 const condaRequests = { ...Object.fromEntries(otherRequests), ...ownRequests }
 const used = Object.values(condaRequests).flatMap((files) => files.split(' '))

@@ -1,6 +1,6 @@
 /**
  * Assembles the code that shifts clocks, after a change of its sources. Needs both assemblers
- * (`apt-get install binutils binutils-aarch64-linux-gnu`); a test in a container checks the result.
+ * (`apt-get install binutils-x86-64-linux-gnu binutils-aarch64-linux-gnu`); a test in a container checks the result.
  *
  *   npx tsx scripts/shims.ts
  */

@@ -12,8 +12,11 @@ import {
 import { defined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { type Catalog, loadCatalog } from '../catalog.ts'
+import { openEngine } from '../cluster/docker/engine.ts'
+import { findProcessor, listMissingVersions } from '../cluster/docker/processor.ts'
 import { missing } from '../cluster/docker/require-engine.ts'
 import { versionsOf } from '../cluster/versions.ts'
+import type { System } from '../plugin/system.ts'
 import { listWorkloadsWithClient } from '../run/choose-workload.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
@@ -27,6 +30,8 @@ interface Entry {
   readonly summary: string
   readonly workloads?: readonly string[]
   readonly versions?: readonly string[]
+  /** The versions without an image for the engine's processor. */
+  readonly unavailableVersions?: readonly string[]
   /** The reason why this machine cannot run it. */
   readonly unavailable?: string
   readonly options?: OptionDeclarations
@@ -35,14 +40,20 @@ interface Entry {
 
 async function list(args: Arguments): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
-  const contents = describeCatalog(catalog, await missing())
+  const reason = await missing()
+  const processor = reason === undefined ? await findProcessor(openEngine()) : undefined
+  const contents = describeCatalog(catalog, reason, processor)
   if (args.json) printJson(contents)
   else for (const [kind, entries] of Object.entries(contents)) print(kind, entries)
   return [VALID]
 }
 
-/** Describes the catalog. `reason` says why containers cannot run here. */
-export const describeCatalog = (catalog: Catalog, reason: string | undefined) => {
+/** Describes the catalog. `reason` says why containers cannot run here; `processor` is the engine's. */
+export const describeCatalog = (
+  catalog: Catalog,
+  reason: string | undefined,
+  processor?: string,
+) => {
   const unavailable = reason === undefined ? {} : { unavailable: reason }
   return {
     systems: entriesOf(catalog.systems, (system) => ({
@@ -51,6 +62,7 @@ export const describeCatalog = (catalog: Catalog, reason: string | undefined) =>
       nodes: system.sizes,
       workloads: listWorkloadsWithClient(system, catalog),
       options: system.options,
+      ...describeMissing(system, processor),
       ...unavailable,
     })),
     clients: [...catalog.protocols].map(([name, { summary, argument, clients, options = {} }]) => ({
@@ -68,6 +80,13 @@ export const describeCatalog = (catalog: Catalog, reason: string | undefined) =>
     ),
     models: entriesOf(catalog.models, () => ({})),
   }
+}
+
+const describeMissing = (system: System, processor: string | undefined) => {
+  const versions = processor === undefined ? [] : listMissingVersions(system, processor)
+  if (versions.length === 0) return {}
+  if (versions.length < versionsOf(system).length) return { unavailableVersions: versions }
+  return { unavailable: `no image for ${processor}, the engine's processor` }
 }
 
 const entriesOf = <P extends { readonly summary: string }, More extends object>(
@@ -90,6 +109,7 @@ const print = (kind: string, entries: readonly Entry[]): void => {
     name,
     summary,
     versions = [],
+    unavailableVersions,
     workloads,
     unavailable,
     options,
@@ -100,6 +120,10 @@ const print = (kind: string, entries: readonly Entry[]): void => {
       console.log(chalk.dim(`  ${' '.repeat(width)}    --workload ${workloads.join('|')}`))
     if (versions.length > 1)
       console.log(chalk.dim(`  ${' '.repeat(width)}    --version ${versions.join('|')}`))
+    if (unavailableVersions !== undefined) {
+      const text = `no image for the engine's processor: ${unavailableVersions.join(', ')}`
+      console.log(`  ${' '.repeat(width)}    ${chalk.yellow(text)}`)
+    }
     const declared = [...describeOptions('--option ', options), ...describeOptions('', parameters)]
     for (const line of declared) console.log(chalk.dim(`  ${' '.repeat(width)}    ${line}`))
     if (unavailable)

@@ -7,7 +7,12 @@
 export const debianReleases = ['bullseye', 'bookworm', 'trixie', 'sid'] as const
 export type DebianRelease = (typeof debianReleases)[number]
 
-export type Image =
+export type Image = ImageSource & {
+  /** What to use instead on an arm64 engine; `none` if nothing exists. Absent: the same. */
+  readonly arm64?: ImageSource | 'none'
+}
+
+export type ImageSource =
   /** Built from these packages on a Debian base image. */
   | {
       readonly packages: readonly string[]

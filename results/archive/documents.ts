@@ -175,6 +175,9 @@ export const documents: Readonly<Record<string, z.ZodObject>> = {
         ...plugIn,
         version: z.string().describe('the usual version'),
         versions: texts.describe('all versions for `--version`'),
+        unavailableVersions: texts
+          .exactOptional()
+          .describe("versions without an image for the engine's processor"),
         nodes: z.object({ default: count, allowed: z.array(count) }),
         workloads: texts,
         options: z.record(z.string(), option),

@@ -36,7 +36,7 @@ export default defineSystem({
   summary: 'Consul key-value store (Raft)',
   image: { packages: ['consul'], release: 'bullseye' },
   version: '1.8.7',
-  versions: { '1.7.3': { conda: ['consul=1.7.3'] } },
+  versions: { '1.7.3': { conda: ['consul=1.7.3'], arm64: 'none' } },
   upgrades: { steps: ['1.7.3', '1.8.7'] },
   sizes: { default: 3, allowed: [1, 3, 5] },
   options: consulOptions,

@@ -23,9 +23,12 @@ const streams =
   '"publisher confirms are only issued once the data has been replicated to a quorum of stream replicas", but streams ' +
   '"do not explicitly flush (fsync) the data" (rabbitmq.com, Streams, Data Safety)'
 
-const fromConda = (...versions: readonly string[]): Readonly<Record<string, Image>> =>
+const fromConda = (
+  versions: readonly string[],
+  more: Pick<Image, 'arm64'> = {},
+): Readonly<Record<string, Image>> =>
   Object.fromEntries(
-    versions.map((version) => [version, { conda: [`rabbitmq-server=${version}`] }]),
+    versions.map((version) => [version, { conda: [`rabbitmq-server=${version}`], ...more }]),
   )
 
 export default defineSystem({
@@ -34,7 +37,8 @@ export default defineSystem({
   version: '3.10.8',
   versions: {
     '3.8.9': { packages: ['rabbitmq-server'], release: 'bullseye' },
-    ...fromConda('3.8.12', '3.8.14', '3.8.15', '3.12.13', '3.13.7', '4.1.3', '4.2.5'),
+    ...fromConda(['3.8.12', '3.8.14', '3.8.15', '3.12.13'], { arm64: 'none' }),
+    ...fromConda(['3.13.7', '4.1.3', '4.2.5']),
     '4.0.5': { packages: ['rabbitmq-server'], release: 'trixie' },
     '4.3.6': { packages: ['rabbitmq-server=4.3.6*'], release: 'sid' },
   },

@@ -12,7 +12,7 @@ import { tarantoolOptions } from './options.ts'
 
 export default defineSystem({
   summary: 'Tarantool, one primary and replicas, synchronous replication to a majority',
-  image: { packages: ['tarantool'] },
+  image: { packages: ['tarantool'], arm64: 'none' },
   version: '2.6.0',
   sizes: { default: 3, allowed: [3, 5] },
   options: tarantoolOptions,

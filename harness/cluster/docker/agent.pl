@@ -4,13 +4,13 @@
 #
 # A request is one line; an empty text is written as "-":
 #   ID run STDIN ARGUMENT...              texts in hexadecimal digits
-#   ID enter PID SETNS STDIN ARGUMENT...  the same in the network namespace of a process. SETNS is the number of that
-#                                         system call; nsenter would be one more program to start.
+#   ID enter PID STDIN ARGUMENT...        the same in the network namespace of a process
+#   ID time                               the wall clock and the monotonic one, in ns
 #   ID state PID                          state letter, start time, processor time in ns, whether it is frozen
 #   ID processes PID                      the processes in its pid namespace, as lines "PID COMMAND", the command in
 #                                         hexadecimal digits: a process could put a line break into it
 #   ID groups PID CONTROLLER/FILE...      files of its control groups, as lines "CONTROLLER FILE LINE"
-#   ID vdso | scan | poke | patch ...     see clocks/vdso.pl, which is sent in front of this file
+#   ID vdso | scan | poke | patch ...     and "emulated": see clocks/vdso.pl, which is sent in front of this file
 # The answers come in any order: ID EXIT-CODE STDOUT STDERR, the last two in hexadecimal digits.
 
 use strict; $SIG{PIPE} = 'IGNORE';
@@ -55,11 +55,14 @@ sub start {
 }
 
 sub run {
-  my ($id, $pid, $setns, $stdin, @argv) = @_;
+  my ($id, $pid, $stdin, @argv) = @_;
+  # The system call is faster than nsenter, which is one more program to start.
+  my $setns = find_call('setns');
+  unshift @argv, 'nsenter', '-t', $pid, '-n', '--' if $pid && !$setns;
   start($id, $stdin, sub {
-    if ($pid) {
+    if ($pid && $setns) {
       my $is_open = open(my $space, '<', "/proc/$pid/ns/net");
-      unless ($is_open && syscall($setns + 0, fileno $space, 0x40000000) == 0) {
+      unless ($is_open && syscall($setns, fileno $space, 0x40000000) == 0) {
         print STDERR "cannot enter the network of process $pid: $!";
         exit 126;
       }
@@ -150,13 +153,15 @@ sub group_files {
 
 sub handle {
   my ($id, $command, @rest) = split / /, $_[0];
-  if ($command eq 'run') { run($id, 0, 0, map { from_hex($_) } @rest) }
-  elsif ($command eq 'enter') { run($id, splice(@rest, 0, 2), map { from_hex($_) } @rest) }
+  if ($command eq 'run') { run($id, 0, map { from_hex($_) } @rest) }
+  elsif ($command eq 'enter') { run($id, shift @rest, map { from_hex($_) } @rest) }
+  elsif ($command eq 'time') { answer($id, 0, join(' ', map { sprintf '%d%09d', read_clock($_) } 0, 1), '') }
   elsif ($command eq 'state') { state($id, @rest) }
   elsif ($command eq 'processes') { processes($id, @rest) }
   elsif ($command eq 'groups') { group_files($id, @rest) }
   elsif ($command eq 'vdso') { vdso($id) }
   elsif ($command eq 'scan') { scan($id, @rest) }
+  elsif ($command eq 'emulated') { emulated($id, @rest) }
   elsif ($command eq 'poke') { poke_all($id, @rest) }
   elsif ($command eq 'patch') { patch_all($id, @rest) }
   else { answer($id, 125, '', "unknown command $command") }

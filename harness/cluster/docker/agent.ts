@@ -10,11 +10,12 @@
 import type Docker from 'dockerode'
 import { EnvironmentError } from '../../errors.ts'
 import { type Channel, openChannel } from './channel.ts'
+import type { Moment } from './clocks/skews.ts'
 import { attempt, describeEngine, type Engine, type EngineInfo } from './engine.ts'
 import { type Labels, labelOf } from './labels.ts'
 import { type Memory, memoryOf } from './memory.ts'
 import { createAgentOnPodman, createWithVolumes } from './podman.ts'
-import { programCommand, readProgram } from './programs.ts'
+import { programCommand, readPerl } from './programs.ts'
 
 export interface Agent {
   /** The full id of its container. */
@@ -33,6 +34,8 @@ export interface Agent {
   listProcesses(pid: number): Promise<readonly { readonly pid: number; readonly command: string }[]>
   /** Files of the control groups of a process' container, named `CONTROLLER/FILE`, as lines `CONTROLLER FILE LINE`. */
   readGroups(pid: number | 'self', files: readonly string[]): Promise<string>
+  /** The clocks of the engine's kernel, which need not agree with this machine's. */
+  readTime(): Promise<Moment>
   readonly memory: Memory
   /** Aborts when the connection has broken and cannot be opened again. */
   readonly gone: AbortSignal
@@ -48,9 +51,6 @@ interface ProcessReading {
   readonly cpuNs: number
   readonly isFrozen: boolean
 }
-
-/** The number of the system call that enters a namespace; elsewhere nsenter does it. */
-const setnsCalls: Readonly<Record<string, number>> = { x64: 308, arm64: 268 }
 
 const requestTimeoutMs = 10_000
 
@@ -179,10 +179,7 @@ class AgentChannel implements Agent {
   }
 
   runIn(pid: number, argv: readonly string[], stdin = ''): Promise<string> {
-    const setns = setnsCalls[process.arch]
-    return setns === undefined
-      ? this.run(['nsenter', '-t', String(pid), '-n', '--', ...argv], stdin)
-      : this.#run(`enter ${pid} ${setns}`, argv, stdin)
+    return this.#run(`enter ${pid}`, argv, stdin)
   }
 
   async #run(verb: string, argv: readonly string[], stdin: string, task = ''): Promise<string> {
@@ -212,6 +209,12 @@ class AgentChannel implements Agent {
 
   async readGroups(pid: number | 'self', files: readonly string[]): Promise<string> {
     return (await this.#request(`groups ${pid} ${files.join(' ')}`)).out
+  }
+
+  async readTime(): Promise<Moment> {
+    const { out } = await this.#request('time')
+    const [wall = '', monotonic = ''] = out.split(' ')
+    return { wall: BigInt(wall), monotonic: BigInt(monotonic) }
   }
 
   close(): void {
@@ -303,7 +306,7 @@ class AgentChannel implements Agent {
   }
 }
 
-export const agentProgram = (): string => readProgram('clocks/vdso.pl') + readProgram('agent.pl')
+export const agentProgram = (): string => readPerl('clocks/vdso.pl', 'agent.pl')
 
 const toHex = (text: string): string => (text === '' ? '-' : Buffer.from(text).toString('hex'))
 const fromHex = (hex: string): string => (hex === '-' ? '' : Buffer.from(hex, 'hex').toString())

@@ -19,6 +19,7 @@ import {
 import { baseImageOf } from './dockerfile.ts'
 import { attempt, type Engine } from './engine.ts'
 import { findDebianImage, NOT_PINNED, nameDebianImage } from './pins.ts'
+import { findProcessor, requireNative } from './processor.ts'
 import { finished, pullImage } from './pull.ts'
 import { withTempFolder } from './temp-folder.ts'
 
@@ -31,7 +32,10 @@ export const ensureBaseImage = async (
 ): Promise<string> => {
   const name = baseImageOf(release)
   const known = await imageId(engine, name)
-  if (known !== undefined) return known
+  if (known !== undefined) {
+    await requireNative(engine, name)
+    return known
+  }
   const [repo, tag] = name.split(':') as [string, string]
   const published = findDebianImage(release)
   progress(`base image: pulling ${published}${published.includes('@') ? '' : ` ${NOT_PINNED}`}`)
@@ -86,7 +90,7 @@ const bootstrap = (
   signal: AbortSignal,
 ) =>
   withTempFolder(async (folder) => {
-    await debootstrap(folder, release, sources, signal)
+    await debootstrap(folder, release, await findProcessor(engine), sources, signal)
     // Only the owner may enter a temporary folder; the root of an image must be open to every user.
     await chmod(folder, 0o755)
     await slim(folder)
@@ -101,11 +105,13 @@ const bootstrap = (
 const debootstrap = async (
   folder: string,
   release: DebianRelease,
+  processor: string,
   sources: readonly string[],
   signal: AbortSignal,
 ): Promise<void> => {
   const mirror = mirrorOf(release, sources)!
-  const argv = ['--variant=minbase', `--keyring=${keyring}`, release, folder, mirror]
+  const options = ['--variant=minbase', `--arch=${processor}`, `--keyring=${keyring}`]
+  const argv = [...options, release, folder, mirror]
   const result = await execa('debootstrap', argv, {
     reject: false,
     all: true,

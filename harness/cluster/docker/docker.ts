@@ -220,6 +220,7 @@ const factsOf = (
   engine: `${info.product.toLowerCase()} ${info.version}`,
   'engine api': info.api,
   kernel: info.kernel,
+  processor: info.processor,
   system: info.system,
   storage: info.storage,
   cgroup: info.cgroup,

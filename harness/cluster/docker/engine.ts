@@ -15,6 +15,8 @@ export interface EngineInfo {
   readonly version: string
   readonly api: string
   readonly kernel: string
+  /** As Docker names it: `amd64`, `arm64`. */
+  readonly processor: string
   readonly system: string
   readonly storage: string
   readonly cgroup: string
@@ -100,6 +102,7 @@ const askAboutEngine = async (engine: Engine): Promise<EngineInfo> => {
     version: version.Version,
     api: version.ApiVersion,
     kernel: String(info.KernelVersion),
+    processor: version.Arch,
     system: String(info.OperatingSystem),
     storage: String(info.Driver),
     cgroup: `v${String(info.CgroupVersion ?? '1')}`,

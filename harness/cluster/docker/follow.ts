@@ -7,7 +7,8 @@ import { PassThrough, Writable } from 'node:stream'
 import { milliseconds, realClock, sleep, wallTime } from '../../clock.ts'
 import type { Logs, PrintedLine } from '../../plugin/capabilities/logs.ts'
 import { settleAll, succeeds } from '../../promises.ts'
-import { attempt, type Engine } from './engine.ts'
+import { attempt } from './engine.ts'
+import { toEngineTime } from './engine-time.ts'
 import { innerTimeRemover } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
@@ -20,7 +21,10 @@ const LONGEST_LINE = 65_536
 export const nodeLogs = (nodes: readonly DockerNode[]): Logs => ({
   follow: async (listen) => {
     const ended = new AbortController()
-    const followers = nodes.map((node) => new Follower(node.engine, node, listen, ended.signal))
+    const now = wallTime()
+    const followers: Follower[] = []
+    for (const node of nodes)
+      followers.push(new Follower(node, await toEngineTime(node.engine, now), listen, ended.signal))
     // Nothing that is printed after this returns may be missed.
     await settleAll(followers.map((follower) => follower.open()))
     return () => ended.abort()
@@ -28,20 +32,23 @@ export const nodeLogs = (nodes: readonly DockerNode[]): Logs => ({
 })
 
 class Follower {
-  /** Since 1970, in s, as is `second`. */
-  private readonly start = wallTime().getTime() / 1000
+  /** Since 1970 by the engine's clock, in s, as is `second`. */
+  private readonly start: number
   /** The second of the last line, and how many lines of it were heard. */
-  private second = Math.floor(this.start)
+  private second: number
   private heard = 0
   /** How many of those the current stream has yet to repeat. */
   private repeats = 0
 
   constructor(
-    private readonly engine: Engine,
     private readonly node: DockerNode,
+    since: Date,
     private readonly listen: (line: PrintedLine) => void,
     private readonly signal: AbortSignal,
-  ) {}
+  ) {
+    this.start = since.getTime() / 1000
+    this.second = Math.floor(this.start)
+  }
 
   /** Returns when lines come; goes on until the signal aborts. */
   async open(): Promise<void> {
@@ -61,7 +68,7 @@ class Follower {
         done()
       },
     })
-    this.engine.modem.demuxStream(stream, frames, frames)
+    this.node.engine.modem.demuxStream(stream, frames, frames)
     const destroy = (): void => void stream.destroy()
     this.signal.addEventListener('abort', destroy)
     stream.on('error', destroy).on('close', () => {
@@ -82,7 +89,7 @@ class Follower {
   private async stream(): Promise<NodeJS.ReadableStream & { destroy(): void }> {
     const since = Math.max(this.start, this.second)
     const stream = await attempt(`follow the log of ${this.node.name}`, () =>
-      this.engine
+      this.node.engine
         .getContainer(this.node.container)
         .logs({ follow: true, stdout: true, stderr: true, timestamps: true, since }),
     )

@@ -4,10 +4,9 @@
  * the work and end with the same tag.
  */
 import { EnvironmentError, messageOf } from '../../errors.ts'
-import type { Image, ImageBuild } from '../../plugin/container.ts'
+import type { Image, ImageBuild, ImageSource } from '../../plugin/container.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
-import { imageFor, readByNode, readVersions } from '../versions.ts'
 import { usualRelease } from './apt-sources.ts'
 import { packEntries } from './archive.ts'
 import { ensureBaseImage, imageId } from './base-image.ts'
@@ -19,6 +18,7 @@ import { buildFolder } from './folder.ts'
 import { labelOf } from './labels.ts'
 import { buildFromNpm, npmDockerfile } from './npm.ts'
 import { findCondaFiles, NOT_PINNED, readPins } from './pins.ts'
+import { checkEmulation, chooseSources, findProcessor, toCondaPlatform } from './processor.ts'
 import { pullImage } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
@@ -38,14 +38,17 @@ export const prepareImages = async (
   members: readonly Member[],
 ): Promise<Images> => {
   const { systemName } = request
+  const processor = await findProcessor(engine)
+  // Before the first build, which may take minutes.
+  const sources = chooseSources(request, members, processor)
   const known = new Map<string, Promise<PreparedImage>>()
-  const prepare = (image: Image): Promise<PreparedImage> => {
+  const prepare = (image: ImageSource): Promise<PreparedImage> => {
     const key = JSON.stringify(image)
     const found = known.get(key) ?? prepareNew(image)
     known.set(key, found)
     return found
   }
-  const prepareNew = (image: Image): Promise<PreparedImage> => {
+  const prepareNew = (image: ImageSource): Promise<PreparedImage> => {
     if ('reference' in image) return ensurePulled(engine, image.reference, request)
     if ('packages' in image) return ensureBuilt(engine, systemName, image, request)
     if ('conda' in image || 'npm' in image)
@@ -54,20 +57,11 @@ export const prepareImages = async (
   }
   // One after the other: all of them start from a base image.
   const agent = await ensureBuilt(engine, 'agent', { packages: agentPackages }, request)
-  const versionOf = readVersions(request.system, members, request.version)
-  const referenceOf =
-    request.image === undefined ? () => undefined : readByNode(request.image, members)
-  const images = await Promise.all(
-    members.map((member) =>
-      prepare(imageFor(request.system, member, versionOf(member.name), referenceOf(member.name))),
-    ),
-  )
+  const images = await Promise.all(sources.ofMembers.map(prepare))
+  await checkEmulation(engine, images, processor, request)
   const byName = new Map(members.map(({ name }, at) => [name, images[at]!]))
   const byVersion = new Map<string, PreparedImage>()
-  const { system, needs = {} } = request
-  if (Object.values(needs).flat().includes('versions'))
-    for (const step of system.upgrades?.steps ?? [])
-      byVersion.set(step, await prepare(system.versions?.[step] ?? system.image))
+  for (const [step, source] of sources.ofSteps) byVersion.set(step, await prepare(source))
   return {
     agent,
     of: ({ name }) => byName.get(name)!,
@@ -131,7 +125,9 @@ const ensureSaved = async (
   request: BuildRequest,
 ): Promise<PreparedImage> => {
   const { progress, signal } = request
-  const name = imageTag(label, renderDockerfile(image), 'saved')
+  // Engines with different processors share the folder of saved images.
+  const processor = await findProcessor(engine)
+  const name = imageTag(label, renderDockerfile(image), processor === 'amd64' ? 'saved' : processor)
   if ((await imageId(engine, name)) === undefined) await restoreImage(engine, name)
   const known = await imageId(engine, name)
   if (known !== undefined) return { name, id: known }
@@ -157,7 +153,10 @@ const ensureDownloaded = async (
     'debian' in image
       ? (await ensureBuilt(engine, label, { packages: image.debian }, request)).name
       : baseImage
-  const download = 'npm' in image ? describeNpm(from, image.npm) : describeConda(from, image.conda)
+  const download =
+    'npm' in image
+      ? describeNpm(from, image.npm)
+      : describeConda(from, image.conda, await findProcessor(engine))
   const name = imageTag(label, download.recipe, baseId)
   const known = await imageId(engine, name)
   if (known !== undefined) return { name, id: known }
@@ -186,8 +185,8 @@ const describeNpm = (base: string, name: string): Download => {
   }
 }
 
-const describeConda = (base: string, packages: readonly string[]): Download => {
-  const conda = { packages, files: findCondaFiles(packages) }
+const describeConda = (base: string, packages: readonly string[], processor: string): Download => {
+  const conda = { packages, files: findCondaFiles(packages, toCondaPlatform(processor)) }
   return {
     source: `${packages.join(', ')} from conda-forge`,
     isPinned: conda.files !== undefined,

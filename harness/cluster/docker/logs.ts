@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { settleAll } from '../../promises.ts'
 import { SEARCHED_LINES } from '../logged-error.ts'
 import { attempt, type Engine } from './engine.ts'
+import { toEngineTime } from './engine-time.ts'
 import type { DockerNode } from './node.ts'
 import { isPodman } from './podman.ts'
 
@@ -27,7 +28,8 @@ export const saveLogs = async (
 }
 
 async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGenerator<Buffer> {
-  const query = { stdout: true, stderr: true, timestamps: true, since: Number(since ?? 0) / 1000 }
+  const from = await toSeconds(node, since ?? new Date(0))
+  const query = { stdout: true, stderr: true, timestamps: true, since: from }
   for (const container of [...node.earlier, node.container]) {
     // dockerode streams only a log that is followed.
     const request = {
@@ -78,9 +80,12 @@ export const lastLines = async (node: DockerNode, lines: number): Promise<readon
 
 /** The last lines that a node has printed since a time, without times; enough to find an error in them. */
 export const readOutput = async (node: DockerNode, since: Date): Promise<readonly string[]> => {
-  const options = { tail: SEARCHED_LINES, timestamps: false, since: since.getTime() / 1000 }
+  const options = { tail: SEARCHED_LINES, timestamps: false, since: await toSeconds(node, since) }
   return (await readLog(node.engine, node, options)).toString('utf8').split('\n')
 }
+
+const toSeconds = async ({ engine }: DockerNode, time: Date): Promise<number> =>
+  (await toEngineTime(engine, time)).getTime() / 1000
 
 const readLog = async (
   engine: Engine,

@@ -42,6 +42,8 @@ export interface Memory {
     ranges: readonly Range[],
     containers: ReadonlyMap<string, Buffer | undefined>,
   ): Promise<readonly Scanned[]>
+  /** A process of a container that runs a program for another processor. */
+  findEmulated(container: string): Promise<Pick<Scanned, 'pid' | 'name'> | undefined>
   /** Writes while the processes run. */
   poke(changes: readonly Change[], processes: readonly Mapped[]): Promise<Outcomes>
   /** Writes while all threads of a process are stopped and none stands in a window. */
@@ -69,6 +71,10 @@ export const memoryOf = (request: (text: string) => Promise<string>): Memory => 
         bytes: Buffer.from(bytes === '-' ? '' : bytes, 'hex'),
       }
     })
+  },
+  findEmulated: async (container) => {
+    const [, pid, name = ''] = /^(\d+) (.*)/.exec(await request(`emulated ${container}`)) ?? []
+    return pid === undefined ? undefined : { pid: Number(pid), name }
   },
   poke: async (changes, processes) => {
     const texts = changes.map(({ offset, text }) => `${offset}:${text.toString('hex')}`)

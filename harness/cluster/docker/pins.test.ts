@@ -11,25 +11,20 @@ import { downloadFromNpm } from './npm.ts'
 import { findCondaFiles, findDebianImage, readPins } from './pins.ts'
 import { withTempFolder } from './temp-folder.ts'
 
-// Only x86-64 has pins.
-test.runIf(process.arch === 'x64')(
-  'every package that a system takes from npm or conda-forge has a digest (scripts/pin-downloads.ts)',
-  async () => {
-    const pins = readPins()
-    const { systems } = await loadCatalog()
-    const images = [...systems.values()].flatMap(({ image, versions = {} }) => [
-      image,
-      ...Object.values(versions),
-    ])
-    for (const image of images) {
-      if ('npm' in image) expect(pins.npm[image.npm], image.npm).toMatch(/^sha512-[\w+/]{86}==$/)
-      if ('reference' in image) expect(image.reference).toContain('@sha256:')
-      if ('conda' in image)
-        for (const file of findCondaFiles(image.conda, pins) ?? ['no pin'])
-          expect(file, image.conda.join()).toMatch(/#[0-9a-f]{64}$/)
-    }
-  },
-)
+test('every package from npm, or for x86-64 from conda-forge, has a digest (scripts/pin-downloads.ts)', async () => {
+  const pins = readPins()
+  const { systems } = await loadCatalog()
+  const images = [...systems.values()]
+    .flatMap(({ image, versions = {} }) => [image, ...Object.values(versions)])
+    .flatMap((image) => (typeof image.arm64 === 'object' ? [image, image.arm64] : [image]))
+  for (const image of images) {
+    if ('npm' in image) expect(pins.npm[image.npm], image.npm).toMatch(/^sha512-[\w+/]{86}==$/)
+    if ('reference' in image) expect(image.reference).toContain('@sha256:')
+    if ('conda' in image)
+      for (const file of findCondaFiles(image.conda, 'linux-64', pins) ?? ['no pin'])
+        expect(file, image.conda.join()).toMatch(/#[0-9a-f]{64}$/)
+  }
+})
 
 test('a base image with a pin is pulled by its digest', () => {
   const pins = { ...readPins(), images: { 'debian:bookworm-slim': 'sha256:abc' } }

@@ -29,15 +29,16 @@ export const findDebianImage = (release: DebianRelease, pins = readPins()): stri
   return name in pins.images ? `debian@${pins.images[name]}` : name
 }
 
-/** Each processor architecture gets other files. */
-export const nameCondaRequest = (packages: readonly string[]): string =>
-  `${process.arch} ${packages.toSorted().join(' ')}`
+/** @param platform conda's name for a system and processor, each of which gets other files */
+export const nameCondaRequest = (packages: readonly string[], platform: string): string =>
+  `${platform} ${packages.toSorted().join(' ')}`
 
 /** @returns `PLATFORM/FILE#SHA256` for each file; undefined if these packages have no pin */
 export const findCondaFiles = (
   packages: readonly string[],
+  platform: string,
   pins = readPins(),
 ): readonly string[] | undefined =>
-  pins.condaRequests[nameCondaRequest(packages)]
+  pins.condaRequests[nameCondaRequest(packages, platform)]
     ?.split(' ')
     .map((file) => `${file}#${pins.condaFiles[file]}`)

@@ -9,13 +9,18 @@ import { join } from 'node:path'
 export const readProgram = (file: string): string =>
   readFileSync(join(import.meta.dirname, file), 'utf8')
 
+/** Perl programs as one text, with the functions that all of them share. */
+export const readPerl = (...files: readonly string[]): string =>
+  [...files, 'system-calls.pl'].map(readProgram).join('')
+
 /** The command that runs a program, whose text is one of the words. */
 export const programCommand = (
   file: string,
   args: readonly (string | number)[] = [],
 ): readonly string[] => {
-  const text = readProgram(file)
   // A shell takes the word behind the program for its name.
-  const command = file.endsWith('.pl') ? ['perl', '-e', text] : ['sh', '-c', text, file]
+  const command = file.endsWith('.pl')
+    ? ['perl', '-e', readPerl(file)]
+    : ['sh', '-c', readProgram(file), file]
   return [...command, ...args.map(String)]
 }

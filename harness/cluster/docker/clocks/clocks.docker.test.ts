@@ -29,7 +29,15 @@ const cases = randomCases()
 const request = toyRequest({
   nodes: 3,
   system: toySystem({
-    image: { packages: ['gcc', 'libc6-dev', 'binutils-aarch64-linux-gnu', 'qemu-user'] },
+    image: {
+      packages: [
+        'gcc',
+        'libc6-dev',
+        'binutils-aarch64-linux-gnu',
+        'binutils-x86-64-linux-gnu',
+        'qemu-user',
+      ],
+    },
     spec: () => ({
       argv: ['sh', '-c', start],
       files: {
@@ -57,6 +65,7 @@ beforeAll(async () => {
 afterAll(() => cluster.down())
 
 const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
+const isArm = () => cluster.facts.processor === 'arm64'
 const clocks = () => cluster.clocks!
 const sh = (node: string, command: string) => cluster.exec(node, ['sh', '-c', command])
 
@@ -190,7 +199,7 @@ describe('the clocks of a docker cluster', () => {
     const traced = [
       // The parent becomes the tracer. Without a fork that can still be runc, which ends the tracing when it exits.
       'if (my $child = fork) { 1 while waitpid($child, 0) > 0; exit }',
-      'syscall(101, 0, 0, 0, 0) >= 0 or die; open(my $file, ">", "/tmp/traced") or die; close $file',
+      `syscall(${isArm() ? 117 : 101}, 0, 0, 0, 0) >= 0 or die; open(my $file, ">", "/tmp/traced") or die; close $file`,
       'select(undef, undef, undef, 0.05) while -e "/tmp/traced"',
     ].join('; ')
     const running = cluster.exec('n2', ['perl', '-e', traced])
@@ -204,6 +213,25 @@ describe('the clocks of a docker cluster', () => {
     }
     await clocks().clear('jump')
     expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
+  })
+
+  it('are refused in a node that runs a program in an emulator', async () => {
+    // The program waits for ever, in pause or in ppoll.
+    const [other, code] = isArm()
+      ? ['x86_64', 'mov $34, %eax; syscall']
+      : ['aarch64', 'mov x0, 0; mov x1, 0; mov x2, 0; mov x3, 0; mov x8, 73; svc 0']
+    const assemble = `echo '.global _start; _start: ${code}' | ${other}-linux-gnu-as -o idle.o`
+    const build = `${assemble} && ${other}-linux-gnu-ld -o idle idle.o`
+    const mapped = 'until grep -q /idle /proc/$!/maps; do sleep 0.01; done'
+    const run = `qemu-${other} idle >/dev/null 2>&1 & ${mapped}; echo $!`
+    const pid = await sh('n3', `cd /tmp && ${build} || exit; ${run}`)
+    try {
+      await expect(clocks().set(['n3'], { kind: 'jump', ms: FIRST })).rejects.toThrow(
+        /^n3: the clock of process \d+ \(qemu-\w+\) cannot be shifted: it runs a program for another processor/,
+      )
+    } finally {
+      await sh('n3', `kill -9 ${pid}`)
+    }
   })
 
   it('bear hundreds of changes under four threads that ask for nothing but the time', async () => {
@@ -229,9 +257,8 @@ describe('the shims', () => {
       expect(parseShim(printed)).toEqual(shims[name])
     })
 
-  it('of x64 tell what the model tells', () => drive('x64', '', ''))
-  it('of arm64 tell what the model tells, under an emulator', () =>
-    drive('arm64', 'aarch64-linux-gnu-', 'qemu-aarch64 '))
+  it('of x64 tell what the model tells', () => drive('x64', isArm() ? 'qemu-x86_64 ' : ''))
+  it('of arm64 tell what the model tells', () => drive('arm64', isArm() ? '' : 'qemu-aarch64 '))
 })
 
 interface Case {
@@ -271,7 +298,8 @@ function randomCases(): readonly Case[] {
 }
 
 /** Links the shim, with a real clock that says what it is told to, and compares every answer. */
-const drive = async (name: 'x64' | 'arm64', tools: string, run: string): Promise<void> => {
+const drive = async (name: 'x64' | 'arm64', run: string): Promise<void> => {
+  const { tools } = sources[name]
   const { labels } = shims[name]
   const folder = `/tmp/${randomBytes(4).toString('hex')}`
   const places = Object.entries({

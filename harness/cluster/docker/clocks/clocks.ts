@@ -9,8 +9,7 @@
  * later.
  */
 
-import { wallTime } from '../../../clock.ts'
-import { messageOf } from '../../../errors.ts'
+import { EnvironmentError, messageOf } from '../../../errors.ts'
 import type {
   ClockReading,
   ClockStatement,
@@ -26,15 +25,7 @@ import type { DockerNode } from '../node.ts'
 import { decodeHeader, type Shifts, shiftTime } from './header.ts'
 import { type VdsoPatch, vdsoPatch } from './image.ts'
 import { Installer, type Place } from './installer.ts'
-import {
-  headerOf,
-  isSkewed,
-  type Moment,
-  type NodeSkews,
-  replaceSkew,
-  type SetSkew,
-  unskewed,
-} from './skews.ts'
+import { headerOf, isSkewed, type NodeSkews, replaceSkew, type SetSkew, unskewed } from './skews.ts'
 
 const WATCH_MS = 30
 
@@ -74,8 +65,8 @@ class NodeClocks implements RunningClocks {
   }
 
   async set(nodes: readonly string[], skew: Skew, scope = {}): Promise<void> {
-    for (const node of nodes) findNode(this.#parts.nodes, node)
-    const since = await moment(this.#parts.agent)
+    await Promise.all(nodes.map((node) => this.#refuseEmulated(node)))
+    const since = await this.#parts.agent.readTime()
     await this.#change(skew.kind, nodes, { skew, scope, since })
   }
 
@@ -88,7 +79,7 @@ class NodeClocks implements RunningClocks {
       const patch = await this.#loaded()
       const places = this.#places(nodes)
       const processes = await new Installer(this.#memory, patch).scan(places)
-      const wall = wallNs()
+      const { wall } = await this.#parts.agent.readTime()
       const ahead = ({ wall: shift }: Shifts): number => Number(shiftTime(wall, shift) - wall) / 1e6
       const readings = places.map(({ node, container, skews }) => {
         const own = processes.filter((process) => process.container === container)
@@ -111,11 +102,10 @@ class NodeClocks implements RunningClocks {
   async ask(node: string): Promise<ClockStatement | undefined> {
     findNode(this.#parts.nodes, node)
     try {
-      const before = wallTime().getTime()
+      const before = await this.#readWallMs()
       const said = await this.#parts.ask(node, AbortSignal.timeout(ASK_MS))
-      // The host's clock is read in whole milliseconds.
-      const after = wallTime().getTime() + 1
       if (said === undefined) return undefined
+      const after = await this.#readWallMs()
       return {
         offsetMs: said.ms - (before + after) / 2,
         withinMs: said.withinMs + (after - before) / 2,
@@ -129,6 +119,21 @@ class NodeClocks implements RunningClocks {
   close(): void {
     this.#skews.clear()
     clearTimeout(this.#watching)
+  }
+
+  /** The nodes share the clock of the engine's kernel, which need not agree with this machine's. */
+  async #readWallMs(): Promise<number> {
+    return Number((await this.#parts.agent.readTime()).wall / 1000n) / 1000
+  }
+
+  /** The patch would be the emulator's, and look like evidence even if the emulator never calls that code. */
+  async #refuseEmulated(node: string): Promise<void> {
+    const container = describeContainer(findNode(this.#parts.nodes, node))
+    const found = await this.#memory.findEmulated(container)
+    if (found !== undefined)
+      throw new EnvironmentError(
+        `${node}: the clock of process ${found.pid} (${found.name}) cannot be shifted: it runs a program for another processor`,
+      )
   }
 
   #change(kind: Skew['kind'], nodes: readonly string[], next: SetSkew | undefined): Promise<void> {
@@ -194,14 +199,3 @@ class NodeClocks implements RunningClocks {
 /** As `vdso.pl` expects it. */
 const describeContainer = ({ containerId, isAttached, networkPid }: DockerNode): string =>
   `${containerId}/${isAttached ? 'first' : 'holder'}/${networkPid}`
-
-const wallNs = (): bigint => BigInt(wallTime().getTime()) * 1_000_000n
-
-/** The host's clocks; the monotonic one to 10 ms, which is enough for the start of a drift. */
-const moment = async (agent: Agent): Promise<Moment> => {
-  const [uptime = '0'] = (await agent.run(['cat', '/proc/uptime'])).split(' ')
-  return {
-    wall: wallNs(),
-    monotonic: BigInt(Math.round(Number(uptime) * 1e9)),
-  }
-}

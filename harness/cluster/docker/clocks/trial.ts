@@ -1,5 +1,4 @@
 /** Finds out whether clocks can be shifted here: puts a process of the agent an hour ahead, and right again. */
-import { wallTime } from '../../../clock.ts'
 import { EnvironmentError, messageOf } from '../../../errors.ts'
 import type { Agent } from '../agent.ts'
 import { vdsoPatch } from './image.ts'
@@ -59,7 +58,8 @@ const awaitOffset = async (
     await put()
     await new Promise((resolve) => setTimeout(resolve, 40))
     const said = await agent.run(['sh', '-c', 'cat /tmp/clock || true'])
-    offsetMs = said === '' ? Number.NaN : Number(said) * 1000 - wallTime().getTime()
+    const nowMs = Number((await agent.readTime()).wall / 1_000_000n)
+    offsetMs = said === '' ? Number.NaN : Number(said) * 1000 - nowMs
     if (Math.abs(offsetMs - aheadMs) < 3000) return
   }
   throw new EnvironmentError(

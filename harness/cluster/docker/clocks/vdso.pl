@@ -4,6 +4,8 @@
 #   vdso                                      the agent's own vDSO
 #   scan OFFSET:LENGTH,... CONTAINER:HEX...   the processes of containers whose bytes in these ranges differ from HEX
 #                                             ("-" lists all), as lines "CONTAINER PID BASE HEX NAME"
+#   emulated CONTAINER                        a process of the container that runs a program for another processor,
+#                                             as "PID NAME"; nothing if there is none
 #   poke OFFSET:HEX,... PID:BASE...           writes while the processes run
 #   patch FROM-TO,... OFFSET:OLD:NEW,... PID:BASE...
 #       writes while all threads of a process are stopped, and only if none of them executes code in a window FROM-TO
@@ -18,8 +20,6 @@
 # Threads are stopped with PTRACE_SEIZE: neither the process nor its parent sees a signal, a stopped or frozen process
 # stays as it is, some kernels allow such writes to a tracer only, and if the agent dies the kernel releases all threads.
 
-use Config;
-my $ptrace = $Config{archname} =~ /aarch64/ ? 117 : 101;
 my ($SEIZE, $INTERRUPT, $DETACH, $EVENT_STOP, $WNOHANG_ALL) = (0x4206, 0x4207, 17, 128, 0x40000001);
 
 # A container's control group is a sibling of the agent's own and lists all processes of the container.
@@ -100,6 +100,22 @@ sub scan {
   answer($id, 0, $found, '');
 }
 
+# The field of an ELF header that names the processor; undefined if there is no such header at this address.
+sub machine_at { peek(@_, 20) =~ /^\x7fELF.{14}(..)/s ? $1 : undef }
+
+# An emulator is a native process that has mapped the program, so the header of that file gives it away.
+sub emulated {
+  my ($id, $container) = @_;
+  my $native = machine_at('self', vdso_base('self'));
+  for my $pid (pids($container)) {
+    for my $start (slurp("/proc/$pid/maps") =~ /^(\w+)-\w+ r..p 0+ \S+ [1-9]/mg) {
+      next if (machine_at($pid, hex $start) // $native) eq $native;
+      return answer($id, 0, "$pid " . slurp("/proc/$pid/comm"), '');
+    }
+  }
+  answer($id, 0, '', '');
+}
+
 sub poke_all {
   my ($id, $changes, @processes) = @_;
   my @changes = map { [split /:/] } split /,/, $changes;
@@ -115,7 +131,7 @@ sub poke_all {
 }
 
 # "+ 0": Perl passes a text by its address, and a number as it is.
-sub ptrace { my ($request, $thread, $data) = @_; syscall($ptrace, $request, $thread + 0, 0, $data + 0) }
+sub ptrace { my ($request, $thread, $data) = @_; syscall(call_number('ptrace'), $request, $thread + 0, 0, $data + 0) }
 
 sub clock_ms { slurp('/proc/uptime') =~ /(\S+)/; $1 * 1000 }
 

@@ -1,18 +1,11 @@
-# CLOCK COUNT GAP WAIT BYTES ADDRESS...: sends COUNT echo requests to each address, GAP seconds apart, and waits up to
+# COUNT GAP WAIT BYTES ADDRESS...: sends COUNT echo requests to each address, GAP seconds apart, and waits up to
 # WAIT seconds for the last answers. Prints "PLACE SEQUENCE MS AT" for each answer: the number of the address, the number
 # of the request, the round trip and the time since the start, both in ms.
 #
 # One process reaches all addresses at the same time, over the kernel's ping sockets: the agent may not open raw ones.
-# CLOCK is the number of the system call clock_gettime, for which perl-base has no module.
 
 use strict; use Socket qw(:all);
-my ($clock, $count, $gap, $wait, $bytes, @to) = @ARGV;
-sub now {
-  my $time = "\0" x 16;
-  syscall($clock, 1, $time);
-  my ($s, $ns) = unpack 'qq', $time;
-  $s + $ns / 1e9;
-}
+my ($count, $gap, $wait, $bytes, @to) = @ARGV;
 my (@sockets, @seen, @types, $missing);
 for my $place (0 .. $#to) {
   my $six = $to[$place] =~ /:/;

@@ -8,7 +8,6 @@ import {
 import { programCommand } from '../programs.ts'
 import type { AgentOf } from './places.ts'
 import { byNode, departureOf, type Ends } from './places.ts'
-import { clockCall } from './queue.ts'
 
 /** For a link from the clients, the node sends the request and the answer crosses the link. */
 export const echo = async (
@@ -25,7 +24,7 @@ export const echo = async (
   const found = await Promise.all(
     [...places].map(async ([node, there]) => {
       const addresses = there.map(({ addresses: { ipv4 } }) => ipv4)
-      const argv = programCommand('traffic/echo.pl', [clockCall(), ...numbers, ...addresses])
+      const argv = programCommand('traffic/echo.pl', [...numbers, ...addresses])
       const replies = parseReplies(await agentOf(node).runIn(node.pid, argv))
       return there.map(({ link }, place) => ({ link, replies: replies.get(place) ?? [] }))
     }),

@@ -1,4 +1,4 @@
-# CLOCK HOLDER COMMAND: delays, reorders, corrupts or holds the packets of chosen links where the kernel has no netem.
+# HOLDER COMMAND: delays, reorders, corrupts or holds the packets of chosen links where the kernel has no netem.
 #
 # The kernel queues these packets (NFQUEUE) to a server that runs in the node's network namespace. The server returns
 # each one later, changed, or not before it is told to. A packet passes a stage for each kind of shaping, so kinds can be
@@ -11,19 +11,12 @@
 #   counts                          lines "KIND WAY:ADDRESS PACKETS TOUCHED"
 #
 # If the server dies, packets pass (--queue-bypass). It ends by itself when HOLDER, the process that owns the namespace,
-# is gone. CLOCK is the number of the system call clock_gettime, for which perl-base has no module.
+# is gone.
 
 use strict; use Socket qw(:all);
-my ($clock, $holder, $command) = @ARGV;
+my ($holder, $command) = @ARGV;
 my ($number, $name) = (7, pack_sockaddr_un("\0schism-queue"));
 my ($queue, %kinds, %waiting_of, @waiting, @held);
-
-sub now {
-  my $time = "\0" x 16;
-  syscall($clock, 1, $time);
-  my ($s, $ns) = unpack 'qq', $time;
-  $s + $ns / 1e9;
-}
 
 # ---- requests to the server, and the rules that queue packets
 

@@ -3,23 +3,12 @@
  * (`queue.pl`). The program knows what is set, so healing needs no memory here. It ends with the last kind.
  */
 
-import { EnvironmentError } from '../../../errors.ts'
 import type { Shaping, ShapingCount } from '../../../plugin/capabilities/traffic.ts'
 import { programCommand } from '../programs.ts'
 import type { AgentOf } from './places.ts'
 import { addressesIn, type NetworkMember, type Place } from './places.ts'
 
 export type Queued = Extract<Shaping, { kind: 'delay' | 'reorder' | 'corrupt' | 'hold' }>
-
-/** The number of the system call clock_gettime, which the program needs. */
-const clockCalls: Readonly<Record<string, number>> = { x64: 228, arm64: 113 }
-
-/** @throws EnvironmentError on a machine of another kind */
-export const clockCall = (): string => {
-  const number = clockCalls[process.arch]
-  if (number !== undefined) return String(number)
-  throw new EnvironmentError(`links cannot be shaped on ${process.arch}: only on x64 and arm64`)
-}
 
 /** Shapes these links of a node, and no others, in one way. */
 export const setQueue = (
@@ -52,10 +41,7 @@ export const queueCounts = async (
 }
 
 const command = (agentOf: AgentOf, member: NetworkMember, text: string): Promise<string> =>
-  agentOf(member).runIn(
-    member.pid,
-    programCommand('traffic/queue.pl', [clockCall(), member.pid, text]),
-  )
+  agentOf(member).runIn(member.pid, programCommand('traffic/queue.pl', [member.pid, text]))
 
 /** The three values of a kind, as the program expects them. */
 const valuesOf = (queued: Queued): readonly (string | number)[] => {

@@ -1,0 +1,110 @@
+/**
+ * The engine's processor, which may differ from the controller's, and the images that exist for it. Processors have
+ * Docker's names, which are also Debian's: `amd64`, `arm64`.
+ */
+import { EnvironmentError } from '../../errors.ts'
+import type { Image, ImageSource } from '../../plugin/container.ts'
+import type { Member } from '../../plugin/members.ts'
+import type { System } from '../../plugin/system.ts'
+import type { ClusterRequest } from '../cluster.ts'
+import { imageFor, readByNode, readVersions, versionsOf } from '../versions.ts'
+import { attempt, type Engine } from './engine.ts'
+
+const OTHER_ENGINE = 'use an engine on x86-64'
+
+export const findProcessor = async (engine: Engine): Promise<string> =>
+  (await attempt('ask the engine for its processor', () => engine.version())).Arch
+
+export const toCondaPlatform = (processor: string): string =>
+  `linux-${{ amd64: '64', arm64: 'aarch64' }[processor] ?? processor}`
+
+/** What an image is made of on a processor; undefined if it does not exist there. */
+export const findSource = (image: Image, processor: string): ImageSource | undefined => {
+  const { arm64, ...usual } = image
+  if (processor !== 'arm64' || arm64 === undefined) return usual
+  return arm64 === 'none' ? undefined : arm64
+}
+
+export const listMissingVersions = (system: System, processor: string): readonly string[] =>
+  versionsOf(system).filter(
+    (version) => findSource(system.versions?.[version] ?? system.image, processor) === undefined,
+  )
+
+/**
+ * What the images of a run are made of: one for each member, and one for each version to which a fault may take a node.
+ * @throws EnvironmentError that names the versions which exist, if an image does not
+ */
+export const chooseSources = (
+  request: Pick<ClusterRequest, 'system' | 'systemName' | 'version' | 'image' | 'needs'>,
+  members: readonly Member[],
+  processor: string,
+) => {
+  const { system, systemName, image, needs = {} } = request
+  const versionOf = readVersions(system, members, request.version)
+  const referenceOf = image === undefined ? () => undefined : readByNode(image, members)
+  const refuse = (what: string, advice: string): never => {
+    throw new EnvironmentError(
+      `${what} has no image for ${processor}, the engine's processor; ${advice}`,
+    )
+  }
+  const ofMembers = members.map((member) => {
+    const version = versionOf(member.name)
+    const source = findSource(
+      imageFor(system, member, version, referenceOf(member.name)),
+      processor,
+    )
+    if (source !== undefined) return source
+    if (system.imageOf?.(member) !== undefined) return refuse(`node ${member.name}`, OTHER_ENGINE)
+    const missing = listMissingVersions(system, processor)
+    const others = versionsOf(system).filter((one) => !missing.includes(one))
+    const advice = others.length === 0 ? OTHER_ENGINE : `versions with one: ${others.join(', ')}`
+    return refuse(`${systemName} ${version}`, advice)
+  })
+  const [fault] = Object.entries(needs).find(([, some]) => some.includes('versions')) ?? []
+  const steps = fault === undefined ? [] : (system.upgrades?.steps ?? [])
+  const ofSteps = steps.map((step) => {
+    const source = findSource(system.versions?.[step] ?? system.image, processor)
+    const what = `fault ${fault} is not available here (versions): ${systemName} ${step}`
+    return [step, source ?? refuse(what, OTHER_ENGINE)] as const
+  })
+  return { ofMembers, ofSteps }
+}
+
+/**
+ * Docker Desktop runs an image for another processor in an emulator (Rosetta or QEMU). Its programs then do not read
+ * the time from the kernel's vDSO themselves, so a clock fault might do nothing.
+ * @throws EnvironmentError if an image is emulated and a fault needs clocks
+ */
+export const checkEmulation = async (
+  engine: Engine,
+  images: readonly { readonly name: string }[],
+  processor: string,
+  { needs = {}, progress }: Pick<ClusterRequest, 'needs' | 'progress'>,
+): Promise<void> => {
+  const fault = Object.keys(needs).find((name) => needs[name]!.includes('clock'))
+  for (const name of new Set(images.map((image) => image.name))) {
+    const own = await findImageProcessor(engine, name)
+    if (own === undefined || own === processor) continue
+    const reason = `image ${name} is for ${own}, and needs an emulator on the engine's ${processor}`
+    if (fault !== undefined)
+      throw new EnvironmentError(
+        `fault ${fault} is not available here (clock): ${reason}; use an image for ${processor}`,
+      )
+    progress(`warning: ${reason}`)
+  }
+}
+
+/** @throws EnvironmentError if a base image is for another processor */
+export const requireNative = async (engine: Engine, name: string): Promise<void> => {
+  const processor = await findProcessor(engine)
+  const own = await findImageProcessor(engine, name)
+  if (own !== undefined && own !== processor)
+    throw new EnvironmentError(
+      `image ${name} is for ${own}, expected the engine's ${processor}; remove it, and schism makes it again`,
+    )
+}
+
+/** Undefined if the engine does not say. */
+const findImageProcessor = async (engine: Engine, image: string): Promise<string | undefined> =>
+  (await attempt(`inspect image ${image}`, () => engine.getImage(image).inspect())).Architecture ||
+  undefined
