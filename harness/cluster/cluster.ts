@@ -107,6 +107,8 @@ export interface RunningCluster extends Cluster {
   watchNodes?(observe: (observation: Observation) => void): NodeWatch
   /** The last lines that a node's current process has printed. */
   readOutput?(node: string): Promise<readonly string[]>
+  /** The load per core of the busiest machine that runs nodes. Absent if that is always this machine. */
+  readLoad?(): Promise<number>
   /** The messages so far, where schism carries them. */
   countMessages?(): Observation
   /** Adds to the history what is known only at the end. */

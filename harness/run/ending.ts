@@ -13,7 +13,7 @@ import type { Generator } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
 import type { Recorder } from '../recorder.ts'
 import type { AnswerTracker } from './answers.ts'
-import { measureHostLoad } from './host-load.ts'
+import { addLoadOfNodes, measureHostLoad } from './host-load.ts'
 import type { Interpreter } from './interpreter.ts'
 import { type ProbeRequest, probe } from './probe.ts'
 import type { StallDetector } from './stall.ts'
@@ -79,7 +79,8 @@ export class Ending {
         recorder.recordObservation({ kind: 'phase', phase: 'end' })
     } finally {
       const load = stopMeasuring?.()
-      if (load !== undefined && !serves) recorder.recordObservation(load)
+      if (load !== undefined && !serves)
+        recorder.recordObservation(signal.aborted ? load : await addLoadOfNodes(load, cluster))
     }
   }
 

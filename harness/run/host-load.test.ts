@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { monotonicMs, realClock } from '../clock.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
-import { measureHostLoad } from './host-load.ts'
+import { addLoadOfNodes, measureHostLoad } from './host-load.ts'
 
 test('timers that come on time show no starvation', async () => {
   const clock = new Scheduler()
@@ -14,4 +14,13 @@ test('a process that gets no turn shows it', () => {
   const stop = measureHostLoad(realClock())
   for (const end = monotonicMs() + 400; monotonicMs() < end; );
   expect((stop() as { lateShare: number }).lateShare).toBeGreaterThan(0.7)
+})
+
+test.each([
+  ['a higher load', async () => 20, 20],
+  ['a lower load', async () => 1, 2],
+  ['no answer', () => Promise.reject(new Error('gone')), 2],
+])("the busier machine counts if the engine's gives %s", async (_, readLoad, loadPerCore) => {
+  const own = { kind: 'host', lateShare: 0, loadPerCore: 2 } as const
+  expect(await addLoadOfNodes(own, { readLoad })).toEqual({ ...own, loadPerCore })
 })

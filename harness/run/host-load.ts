@@ -2,11 +2,14 @@
 import { cpus, loadavg } from 'node:os'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { type Clock, milliseconds } from '../clock.ts'
+import type { RunningCluster } from '../cluster/cluster.ts'
+
+type HostLoad = Extract<Observation, { readonly kind: 'host' }>
 
 const INTERVAL_NS = milliseconds(100)
 
 /** Starts to measure on a real clock. @returns a function that ends it and returns the result */
-export const measureHostLoad = (clock: Clock): (() => Observation) => {
+export const measureHostLoad = (clock: Clock): (() => HostLoad) => {
   const begun = clock.now()
   let due = begun
   let lateNs = 0
@@ -30,6 +33,16 @@ export const measureHostLoad = (clock: Clock): (() => Observation) => {
       loadPerCore: roundToHundredths(loadavg()[0]! / Math.max(1, cpus().length)),
     }
   }
+}
+
+/** The nodes may run on another machine, which can starve while this one is idle. */
+export const addLoadOfNodes = async (
+  own: HostLoad,
+  cluster: Pick<RunningCluster, 'readLoad'>,
+): Promise<HostLoad> => {
+  // The loss of the engine is reported elsewhere.
+  const load = (await cluster.readLoad?.().catch(() => 0)) ?? 0
+  return { ...own, loadPerCore: Math.max(own.loadPerCore, roundToHundredths(load)) }
 }
 
 const roundToHundredths = (value: number): number => Math.round(100 * value) / 100

@@ -82,11 +82,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
   const members = ends.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
   const agentOf = ({ name }: { readonly name: string }): Agent =>
     hosts.find(({ engine }) => engine === findNode(ends, name).engine)!.agent
-  const ask = async (node: string, signal: AbortSignal) =>
-    system.wallTime?.(findNode(running.nodes, node), running, signal)
-  const clocks = onHosts(hosts, nodes, (_, agent, there) =>
-    nodeClocks({ agent, nodes: there, ask, warn: request.progress }),
-  )
+  const clocks = clocksOf(parts, nodes, () => running)
   let synced: Promise<unknown> | undefined
   let begun: Date | undefined
   const contact = new EngineContact(hosts, tunnel)
@@ -125,6 +121,7 @@ export const runningCluster = (parts: Parts): RunningCluster => {
       await synced
     },
     ...outputOf(nodes, exits),
+    readLoad: async () => Math.max(...(await Promise.all(hosts.map(readLoad)))),
     saveLogs: (folder) => contact.unlessEngineIsGone(() => saveLogs(containers, folder, begun)),
     ...(canReset(request)
       ? {
@@ -143,6 +140,18 @@ export const runningCluster = (parts: Parts): RunningCluster => {
     ...endingsOf(parts, nodes, clocks, contact),
   }
   return running
+}
+
+const clocksOf = (
+  { hosts, request }: Parts,
+  nodes: readonly DockerNode[],
+  cluster: () => Cluster,
+) => {
+  const ask = async (node: string, signal: AbortSignal) =>
+    request.system.wallTime?.(findNode(cluster().nodes, node), cluster(), signal)
+  return onHosts(hosts, nodes, (_, agent, there) =>
+    nodeClocks({ agent, nodes: there, ask, warn: request.progress }),
+  )
 }
 
 const canReset = ({ system, needs = {} }: ClusterRequest): boolean =>
@@ -213,6 +222,12 @@ const outputOf = (
     return readOutput(node, exits.findLastStart(node))
   },
 })
+
+/** In a container, both files describe the whole machine. */
+const readLoad = async ({ agent }: { readonly agent: Agent }): Promise<number> => {
+  const text = await agent.run(['cat', '/proc/loadavg', '/proc/stat'])
+  return Number.parseFloat(text) / (text.match(/^cpu\d/gm)?.length ?? 1)
+}
 
 const readArgv = async (node: DockerNode): Promise<readonly string[]> => {
   const { Path, Args } = await inspectNode(node)
