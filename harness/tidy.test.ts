@@ -313,7 +313,7 @@ describe('access to the outside world', () => {
   })
 
   test('/proc and the tools of Linux: what reads or starts them also works without', () => {
-    const docker = ['controller', 'support', 'temp-folder', 'base-image']
+    const docker = ['controller', 'temp-folder', 'base-image']
     const reads = /\bread(File|link)(Sync)?\(['`]\/proc\//
     const starts =
       /\b(execa|spawn|execFile)(Sync)?\(\s*'(\/bin\/)?(bash|sh|tar|ps|cp|rm|which|apt-get)'/
