@@ -3,7 +3,7 @@ import type { Exit } from '../../../checkers/shared/fault-events.ts'
 import { ExitWatcher } from './exits.ts'
 import type { DockerNode } from './node.ts'
 
-test('a crash is reported although the request that waits for it has broken once', async () => {
+test('a crash is reported although the wait for it broke once, and its log cannot be read', async () => {
   let waits = 0
   const container = {
     wait: async () => {
@@ -11,7 +11,7 @@ test('a crash is reported although the request that waits for it has broken once
       return { StatusCode: 3 }
     },
     inspect: async () => ({ State: { Running: false } }),
-    logs: async () => Buffer.alloc(0),
+    logs: () => Promise.reject(new Error('no log')),
   }
   const node = { name: 'n1', engine: { getContainer: () => container } } as unknown as DockerNode
   const exits: Exit[] = []

@@ -138,7 +138,9 @@ const awaitExit = async (node: DockerNode, abortSignal: AbortSignal): Promise<nu
 
 const describeExit = async (life: Life, exitCode: number): Promise<Exit> => {
   const { node, startedAt, startedMs } = life
-  const [{ State }, output] = await Promise.all([inspectNode(node), readOutput(node, startedAt)])
+  // The log only explains the exit, which counts without it too.
+  const reading = readOutput(node, startedAt).catch(() => [])
+  const [{ State }, output] = await Promise.all([inspectNode(node), reading])
   const signal = SIGNALS[exitCode - SIGNALLED - 1]
   // A server does not send these signals to itself.
   const isKilled = signal === 'SIGKILL' || signal === 'SIGTERM'
