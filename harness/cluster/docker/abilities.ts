@@ -55,6 +55,8 @@ const rate = [
 
 const netemOrQueue = oneOf([netem, queue], 'the kernel has neither netem nor NFQUEUE')
 
+const isRealRoot = 'grep -q 4294967295 /proc/self/uid_map'
+
 const trafficTrials = {
   partition: oneOf(['nft add table inet schism'], 'nf_tables is missing'),
   loss: oneOf(
@@ -67,7 +69,11 @@ const trafficTrials = {
   ),
   delay: netemOrQueue,
   reorder: netemOrQueue,
-  corrupt: netemOrQueue,
+  corrupt: oneOf(
+    [netem, `${queue} && { ${isRealRoot} || exec "$@"; }`],
+    'the kernel has no netem, and does not let this engine change packets in NFQUEUE',
+    programCommand('traffic/try-corrupt.pl', programCommand('traffic/queue.pl')),
+  ),
   hold: oneOf([queue], 'the kernel has no NFQUEUE'),
   rate: oneOf([rate], 'the kernel lacks htb, tbf, u32 or ifb'),
   reset: oneOf(

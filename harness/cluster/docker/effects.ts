@@ -147,7 +147,16 @@ const ofLinks: Partial<Record<Ability, Check>> = {
   },
   loss: checkShaping({ kind: 'loss', percent: 100 }, 'packets still arrive', isSilent),
   hold: checkShaping({ kind: 'hold' }, 'packets still arrive', isSilent),
-  corrupt: checkShaping({ kind: 'corrupt', percent: 100 }, 'packets stay intact', isSilent),
+  corrupt: async (cluster) => {
+    const countWrong = async () => (await cluster.traffic.badChecksums())[link.to] ?? 0
+    const before = await countWrong()
+    await checkShaping({ kind: 'corrupt', percent: 100 }, 'packets stay intact', isSilent)(cluster)
+    await expectSoon(
+      cluster,
+      'packets are lost instead of arriving with a wrong checksum',
+      async () => (await countWrong()) > before,
+    )
+  },
   duplicate: checkShaping({ kind: 'duplicate', percent: 100 }, 'no packet comes twice', hasCopies),
   delay: checkShaping(
     { kind: 'delay', ms: 30, jitterMs: 0, distribution: 'uniform' },
