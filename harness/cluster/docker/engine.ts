@@ -108,7 +108,7 @@ const askAboutEngine = async (engine: Engine): Promise<EngineInfo> => {
     cgroup: `v${String(info.CgroupVersion ?? '1')}`,
     host: String(info.Name),
     product: version.Components?.some(({ Name }) => Name === 'Podman Engine') ? 'Podman' : 'Docker',
-    isRootless: String(info.SecurityOptions).includes('name=rootless'),
+    isRootless: info.Rootless === true || String(info.SecurityOptions).includes('name=rootless'),
   }
 }
 
