@@ -15,6 +15,7 @@ import { inspectNode, onNodes, pidOf } from './containers.ts'
 import type { Engine } from './engine.ts'
 import { readLimits, setLimits } from './limits.ts'
 import type { DockerNode } from './node.ts'
+import { isPodman } from './podman.ts'
 import { processesBeside } from './processes.ts'
 
 /** The kernel grants at least 1 ms in each period, so a small share needs a long period. */
@@ -36,6 +37,7 @@ export const nodeResources = (
   const find = (name: string) => findNode(nodes, name)
   const onEach = onNodes(nodes)
   const all = nodes.map(({ name }) => name)
+  const oomKills = watchOomKills(engine, agent)
   const readings = async (name: string, wanted: readonly string[]) => {
     const pid = await pidOf(find(name))
     if (pid <= 0) return undefined
@@ -61,11 +63,13 @@ export const nodeResources = (
           await setLimits(node, { CpuPeriod: PERIOD_US, CpuQuota: -1 })
       }),
 
-    limitMemory: (limits) =>
-      onEach(Object.keys(limits), (node) => {
+    limitMemory: async (limits) => {
+      await oomKills.watch(Object.keys(limits))
+      await onEach(Object.keys(limits), (node) => {
         const bytes = Math.max(LEAST_BYTES, Math.round(limits[node.name]!))
         return setLimits(node, { Memory: bytes, MemorySwap: bytes })
-      }),
+      })
+    },
     exhaustMemory: (names) => onEach(names, (node) => exhaust(engine, node)),
     memory: async (name) => {
       const read = await readings(name, memoryFiles)
@@ -73,8 +77,7 @@ export const nodeResources = (
     },
     wasOutOfMemory: async (name) => {
       const read = await readings(name, ['memory/memory.oom_control', 'unified/memory.events'])
-      // The engine tells it of the node's last run, once that has ended.
-      if (read === undefined) return (await inspectNode(find(name))).State.OOMKilled
+      if (read === undefined) return oomKills.hasEnded(find(name))
       return ['memory.oom_control oom_kill', 'memory.events oom_kill'].some(
         (key) => (read.get(key) ?? 0) > 0,
       )
@@ -89,6 +92,32 @@ export const nodeResources = (
       }),
 
     ...openFiles(engine, agent, nodes),
+  }
+}
+
+const KILLED_EXIT_CODE = 137
+
+/**
+ * Tells whether the kernel has ended a node's last run for lack of memory. Docker reports that, but Podman may miss it. There
+ * it is concluded: the node had a limit, it was killed, and the kernel's count of such kills has risen.
+ */
+const watchOomKills = (engine: Engine, agent: Agent) => {
+  let limited: readonly string[] = []
+  let before = 0
+  const count = async () =>
+    Number(await agent.run(['sed', '-n', 's/^oom_kill //p', '/proc/vmstat']))
+  return {
+    watch: async (names: readonly string[]): Promise<void> => {
+      if (!(await isPodman(engine))) return
+      before = await count()
+      limited = names
+    },
+    hasEnded: async (node: DockerNode): Promise<boolean> => {
+      const { OOMKilled, ExitCode } = (await inspectNode(node)).State
+      if (OOMKilled) return true
+      const isSuspect = limited.includes(node.name) && ExitCode === KILLED_EXIT_CODE
+      return isSuspect && (await count()) > before
+    },
   }
 }
 
