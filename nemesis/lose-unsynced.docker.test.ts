@@ -52,13 +52,24 @@ const survive = async (
   return counts
 }
 
+/**
+ * Whether one of three power failures loses an acknowledged add. A single one may lose nothing: the kernel writes data out
+ * when it likes, and whenever any process of the host calls `sync`.
+ */
+const losesAdds = async (...test: Parameters<typeof survive>): Promise<boolean> => {
+  for (let attempt = 0; attempt < 3; attempt++) {
+    const { acknowledged, kept } = await survive(...test)
+    if (kept < acknowledged) return true
+  }
+  return false
+}
+
 const defaults = (system: System): OptionValues =>
   Object.fromEntries(Object.entries(system.options).map(([name, option]) => [name, option.default]))
 
 describe('after a power failure of all nodes', () => {
   it('PostgreSQL with fsync=off has lost acknowledged rows', async () => {
-    const { acknowledged, kept } = await survive('postgres', postgres, { fsync: 'off' })
-    expect(kept).toBeLessThan(acknowledged)
+    expect(await losesAdds('postgres', postgres, { fsync: 'off' })).toBe(true)
   })
 
   it('PostgreSQL with fsync=on has all of them', async () => {
@@ -67,7 +78,6 @@ describe('after a power failure of all nodes', () => {
   })
 
   it('NATS JetStream with three replicas has lost acknowledged messages', async () => {
-    const { acknowledged, kept } = await survive('nats', nats, defaults(nats))
-    expect(kept).toBeLessThan(acknowledged)
+    expect(await losesAdds('nats', nats, defaults(nats))).toBe(true)
   })
 })
