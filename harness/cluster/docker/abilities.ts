@@ -6,7 +6,6 @@
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { System } from '../../plugin/system.ts'
-import { succeeds } from '../../promises.ts'
 import { explainLack } from './advice.ts'
 import type { Agent } from './agent.ts'
 import { type Controller, hasController } from './cgroups.ts'
@@ -31,7 +30,7 @@ const oneOf =
   async ({ agent }) => {
     for (const script of scripts) {
       const command = ['sh', '-c', `ip link set lo up && ${script}`, 'sh', ...words]
-      if (await succeeds(agent.run(['unshare', '-n', ...command]))) return true
+      if (await agent.succeeds(['unshare', '-n', ...command])) return true
     }
     return refusal
   }
@@ -119,7 +118,7 @@ const tryJail = async (agent: Agent): Promise<true | string> => {
 const shell =
   (script: string, refusal: string): Trial =>
   async ({ agent }) =>
-    (await succeeds(agent.run(['sh', '-c', script]))) || refusal
+    (await agent.succeeds(['sh', '-c', script])) || refusal
 
 const controller =
   (name: Controller): Trial =>

@@ -22,7 +22,9 @@ export interface Agent {
   readonly containerId: string
   /** Runs a command in the agent's container and returns its output. @throws EnvironmentError when it fails */
   run(argv: readonly string[], stdin?: string): Promise<string>
-  /** The same, for a task that users should see instead of the command. @throws EnvironmentError "cannot <task>: <its output>" */
+  /** Whether a command ends with 0. @throws EnvironmentError if the agent does not answer, which says nothing about the command */
+  succeeds(argv: readonly string[]): Promise<boolean>
+  /** Like `run`, for a task that users should see instead of the command. @throws EnvironmentError "cannot <task>: <its output>" */
   runTask(task: string, argv: readonly string[]): Promise<string>
   /** Runs one of our programs (programs.ts). @throws EnvironmentError "cannot <task>: <its output>" */
   runProgram(task: string, file: string, args: readonly (string | number)[]): Promise<string>
@@ -168,6 +170,10 @@ class AgentChannel implements Agent {
 
   run(argv: readonly string[], stdin = ''): Promise<string> {
     return this.#run('run', argv, stdin)
+  }
+
+  async succeeds(argv: readonly string[]): Promise<boolean> {
+    return (await this.#request(`run ${['', ...argv].map(toHex).join(' ')}`)).code === 0
   }
 
   runProgram(task: string, file: string, args: readonly (string | number)[]): Promise<string> {

@@ -97,7 +97,9 @@ const tryAbilities = async (
       }),
     )
   } catch (error) {
-    if (agent !== undefined || !(error instanceof EnvironmentError)) throw error
+    if (!(error instanceof EnvironmentError)) throw error
+    // An overloaded engine does not answer in time, whatever its kernel can do.
+    if (agent !== undefined) return [{ name: 'agent', state: 'missing', says: error.message }]
     // The engine refuses the container itself, most often because of a capability.
     return [{ name: 'capabilities', state: 'missing', says: error.message }]
   } finally {

@@ -8,10 +8,10 @@ import { type NodeSkews, replaceSkew, unskewed } from './skews.ts'
 const NAME = 'schism-clock'
 const HOUR_MS = 3_600_000
 
-/** Writes the time into a file every 20 ms, for at most 5 s. */
+/** Writes the time into a file every 20 ms, for a minute at most: the trial is slow on a busy engine. */
 const program = [
   `$0 = "${NAME}";`,
-  'for (1 .. 250) { open(my $file, ">", "/tmp/clock.new"); print $file time; close $file;',
+  'for (1 .. 3000) { open(my $file, ">", "/tmp/clock.new"); print $file time; close $file;',
   'rename "/tmp/clock.new", "/tmp/clock"; select(undef, undef, undef, 0.02) }',
 ].join(' ')
 
