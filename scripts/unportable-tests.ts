@@ -3,9 +3,9 @@
  * from a run under Wine and from reading, so a real machine may add to them.
  */
 
-/** They use 127.0.0.2, GNU tar, or the programs for Linux containers. */
+/** They use /proc, 127.0.0.2, GNU tar, or the programs for Linux containers. */
 const linuxOnly = [
-  'harness/cluster/docker/{node,programs}',
+  'harness/cluster/docker/{engine,node,programs}',
   'harness/cluster/docker/tunnel/tunnel',
   'harness/vm/machine',
 ]
@@ -35,6 +35,8 @@ const posixOnly = [
   'harness/replay/findings',
   'harness/user-systems/{drivers,misbehaviour,odd-compose-files,resolve}',
   'scripts/{docs,api/api}',
+  // They remove open files, or expect the line ends and socket errors of POSIX.
+  'harness/node/{journal,world}',
 ]
 
 /** Patterns for Vitest's `exclude`. Names them on the terminal, so that nobody takes a part of the suite for all of it. */
