@@ -10,7 +10,7 @@
 #   ID processes PID                      the processes in its pid namespace, as lines "PID COMMAND", the command in
 #                                         hexadecimal digits: a process could put a line break into it
 #   ID groups PID CONTROLLER/FILE...      files of its control groups, as lines "CONTROLLER FILE LINE"
-#   ID vdso | scan | poke | patch ...     and "emulated": see clocks/vdso.pl, which is sent in front of this file
+#   ID vdso | scan | poke | patch ...     and "unshiftable": see clocks/vdso.pl, which is sent in front of this file
 # The answers come in any order: ID EXIT-CODE STDOUT STDERR, the last two in hexadecimal digits.
 
 use strict; $SIG{PIPE} = 'IGNORE';
@@ -161,7 +161,7 @@ sub handle {
   elsif ($command eq 'groups') { group_files($id, @rest) }
   elsif ($command eq 'vdso') { vdso($id) }
   elsif ($command eq 'scan') { scan($id, @rest) }
-  elsif ($command eq 'emulated') { emulated($id, @rest) }
+  elsif ($command eq 'unshiftable') { unshiftable($id, @rest) }
   elsif ($command eq 'poke') { poke_all($id, @rest) }
   elsif ($command eq 'patch') { patch_all($id, @rest) }
   else { answer($id, 125, '', "unknown command $command") }

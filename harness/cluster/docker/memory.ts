@@ -34,6 +34,10 @@ export interface Scanned extends Mapped {
 /** By pid: `ok`, `gone`, `busy` (worth another try), `changed`, or an error. */
 export type Outcomes = ReadonlyMap<number, string>
 
+export interface Unshiftable extends Pick<Scanned, 'pid' | 'name'> {
+  readonly why: 'emulated' | 'old-go'
+}
+
 export interface Memory {
   /** The agent's own vDSO, which is unpatched. */
   vdso(): Promise<Buffer>
@@ -42,8 +46,8 @@ export interface Memory {
     ranges: readonly Range[],
     containers: ReadonlyMap<string, Buffer | undefined>,
   ): Promise<readonly Scanned[]>
-  /** A process of a container that runs a program for another processor. */
-  findEmulated(container: string): Promise<Pick<Scanned, 'pid' | 'name'> | undefined>
+  /** A process of a container whose clock a patched vDSO may not reach. */
+  findUnshiftable(container: string): Promise<Unshiftable | undefined>
   /** Writes while the processes run. */
   poke(changes: readonly Change[], processes: readonly Mapped[]): Promise<Outcomes>
   /** Writes while all threads of a process are stopped and none stands in a window. */
@@ -72,9 +76,11 @@ export const memoryOf = (request: (text: string) => Promise<string>): Memory => 
       }
     })
   },
-  findEmulated: async (container) => {
-    const [, pid, name = ''] = /^(\d+) (.*)/.exec(await request(`emulated ${container}`)) ?? []
-    return pid === undefined ? undefined : { pid: Number(pid), name }
+  findUnshiftable: async (container) => {
+    const answer = await request(`unshiftable ${container}`)
+    const [, pid, why, name = ''] = /^(\d+) (\S+) (.*)/.exec(answer) ?? []
+    if (pid === undefined) return undefined
+    return { pid: Number(pid), name, why: why as Unshiftable['why'] }
   },
   poke: async (changes, processes) => {
     const texts = changes.map(({ offset, text }) => `${offset}:${text.toString('hex')}`)

@@ -29,6 +29,12 @@ import { headerOf, isSkewed, type NodeSkews, replaceSkew, type SetSkew, unskewed
 
 const WATCH_MS = 30
 
+const unshiftable = {
+  emulated: 'it runs a program for another processor',
+  'old-go':
+    "its version of Go does not find this kernel's vDSO on arm64 (golang/go#62309); use a build with a newer Go",
+}
+
 const ASK_MS = 1000
 
 interface ClockParts {
@@ -65,7 +71,7 @@ class NodeClocks implements RunningClocks {
   }
 
   async set(nodes: readonly string[], skew: Skew, scope = {}): Promise<void> {
-    await Promise.all(nodes.map((node) => this.#refuseEmulated(node)))
+    await Promise.all(nodes.map((node) => this.#refuseUnshiftable(node)))
     const since = await this.#parts.agent.readTime()
     await this.#change(skew.kind, nodes, { skew, scope, since })
   }
@@ -126,13 +132,13 @@ class NodeClocks implements RunningClocks {
     return Number((await this.#parts.agent.readTime()).wall / 1000n) / 1000
   }
 
-  /** The patch would be the emulator's, and look like evidence even if the emulator never calls that code. */
-  async #refuseEmulated(node: string): Promise<void> {
+  /** The patch would look like evidence even in a process that never calls that code. */
+  async #refuseUnshiftable(node: string): Promise<void> {
     const container = describeContainer(findNode(this.#parts.nodes, node))
-    const found = await this.#memory.findEmulated(container)
+    const found = await this.#memory.findUnshiftable(container)
     if (found !== undefined)
       throw new EnvironmentError(
-        `${node}: the clock of process ${found.pid} (${found.name}) cannot be shifted: it runs a program for another processor`,
+        `${node}: the clock of process ${found.pid} (${found.name}) cannot be shifted: ${unshiftable[found.why]}`,
       )
   }
 

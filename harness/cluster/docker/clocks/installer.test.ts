@@ -37,7 +37,7 @@ class ToyMemory implements Memory {
     [...this.processes].flatMap(([pid, { bytes, name = 'toy', base = 1 }]): Scanned[] =>
       containers.get(C)?.equals(bytes) ? [] : [{ container: C, pid, base, name, bytes }],
     )
-  findEmulated: Memory['findEmulated'] = async () => undefined
+  findUnshiftable: Memory['findUnshiftable'] = async () => undefined
   poke: Memory['poke'] = async (changes, processes) =>
     this.pokes
       ? this.write('poke', changes, processes)

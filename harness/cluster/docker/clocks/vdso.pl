@@ -4,8 +4,8 @@
 #   vdso                                      the agent's own vDSO
 #   scan OFFSET:LENGTH,... CONTAINER:HEX...   the processes of containers whose bytes in these ranges differ from HEX
 #                                             ("-" lists all), as lines "CONTAINER PID BASE HEX NAME"
-#   emulated CONTAINER                        a process of the container that runs a program for another processor,
-#                                             as "PID NAME"; nothing if there is none
+#   unshiftable CONTAINER                     a process of the container whose clock a patch may not reach, as
+#                                             "PID WHY NAME", with "emulated" or "old-go"; nothing if there is none
 #   poke OFFSET:HEX,... PID:BASE...           writes while the processes run
 #   patch FROM-TO,... OFFSET:OLD:NEW,... PID:BASE...
 #       writes while all threads of a process are stopped, and only if none of them executes code in a window FROM-TO
@@ -104,14 +104,33 @@ sub scan {
 sub machine_at { peek(@_, 20) =~ /^\x7fELF.{14}(..)/s ? $1 : undef }
 
 # An emulator is a native process that has mapped the program, so the header of that file gives it away.
-sub emulated {
+sub is_emulated {
+  my ($pid, $native) = @_;
+  my @starts = slurp("/proc/$pid/maps") =~ /^(\w+)-\w+ r..p 0+ \S+ [1-9]/mg;
+  return grep { (machine_at($pid, hex) // $native) ne $native } @starts;
+}
+
+# On arm64, older Go looks the clock up by the hashes of its name on x86-64 (golang/go#62309), which are in its data.
+sub has_x64_hashes {
+  my ($pid) = @_;
+  my %ends = slurp("/proc/$pid/maps") =~ /^(\w+)-(\w+) rw-p \S+ \S+ [1-9]/mg;
+  my ($hashes, $max) = (pack('VV', 0xd35ec75, 0x6e43a318), 16 << 20);
+  for my $start (keys %ends) {
+    my $length = hex($ends{$start}) - hex $start;
+    return 1 if index(peek($pid, hex $start, $length < $max ? $length : $max), $hashes) >= 0;
+  }
+  return 0;
+}
+
+sub unshiftable {
   my ($id, $container) = @_;
-  my $native = machine_at('self', vdso_base('self'));
+  my $base = vdso_base('self');
+  my $native = machine_at('self', $base);
+  # With a GNU hash table in the vDSO, that lookup fails and Go makes the system call instead.
+  my $misleads_go = $native eq pack('v', 183) && peek('self', $base, 16384) =~ /\.gnu\.hash\0/;
   for my $pid (pids($container)) {
-    for my $start (slurp("/proc/$pid/maps") =~ /^(\w+)-\w+ r..p 0+ \S+ [1-9]/mg) {
-      next if (machine_at($pid, hex $start) // $native) eq $native;
-      return answer($id, 0, "$pid " . slurp("/proc/$pid/comm"), '');
-    }
+    my $why = is_emulated($pid, $native) ? 'emulated' : $misleads_go && has_x64_hashes($pid) ? 'old-go' : next;
+    return answer($id, 0, "$pid $why " . slurp("/proc/$pid/comm"), '');
   }
   answer($id, 0, '', '');
 }
