@@ -150,7 +150,8 @@ const askTime = async (
   let to = Infinity
   do {
     const statement = await cluster.clocks.ask(node)
-    if (statement === undefined) return undefined
+    // Earlier answers still count: they may show that the system ignores the fault.
+    if (statement === undefined) break
     from = Math.max(from, statement.offsetMs - statement.withinMs)
     to = Math.min(to, statement.offsetMs + statement.withinMs)
     // Answers that contradict each other: the clock has moved.
@@ -158,5 +159,5 @@ const askTime = async (
     // The requests must not load the system.
     await cluster.sleep(3)
   } while (to - from > TOLERANCE_MS && cluster.uptimeMs() < deadline)
-  return { offsetMs: (from + to) / 2, withinMs: (to - from) / 2 }
+  return to === Infinity ? undefined : { offsetMs: (from + to) / 2, withinMs: (to - from) / 2 }
 }

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import type { ClockStatement, ClusterWith } from '../../harness/index.ts'
+import { checkClocks } from './clocks.ts'
+
+const JUMP_MS = 60_000
+
+/** A node whose process has a shifted clock in its memory. Its system gives these answers, and then no more. */
+const clusterThatAnswers = (...answers: ClockStatement[]) => {
+  const reading = { pid: 1, process: 'db', offsetMs: JUMP_MS, wantedMs: JUMP_MS, isSkewed: true }
+  const clocks = { read: async () => ({ n1: [reading] }), ask: async () => answers.shift() }
+  return { clocks, uptimeMs: () => 0, sleep: async () => {} } as unknown as ClusterWith<'clocks'>
+}
+
+test.each([
+  ['holds if the system reports the shifted time', [{ offsetMs: JUMP_MS, withinMs: 500 }], true],
+  ['holds if the system never answers', [], true],
+  ['fails if the system reports the true time once', [{ offsetMs: 0, withinMs: 500 }], false],
+])('the evidence of a clock jump %s', async (_, answers, held) => {
+  const evidence = await checkClocks(clusterThatAnswers(...answers), ['n1'], { n1: 1 })
+  expect(evidence.held).toBe(held)
+})
