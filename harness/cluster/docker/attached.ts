@@ -21,6 +21,7 @@ import { containerAccess, execute } from './access.ts'
 import { type Agent, startAgent } from './agent.ts'
 import { findObstacle, type Inspected, listNetworks, type PlannedFault } from './attached-limits.ts'
 import { nodeClocks } from './clocks/clocks.ts'
+import { EngineContact } from './contact.ts'
 import { agentStorage } from './disks/storage.ts'
 import { removeLeftovers, removeRun } from './docker.ts'
 import { agentPackages } from './dockerfile.ts'
@@ -165,6 +166,7 @@ class Attached implements AttachedCluster {
   private describe(): RunningCluster {
     const { engine, agent, nodes, exits, tunnel } = this
     const attached = this
+    const contact = new EngineContact([{ engine, agent }], tunnel)
     const processes = closingForwards(nodeProcesses(engine, agent, nodes, exits), nodes, tunnel)
     const members = nodes.map(memberOf)
     const access = containerAccess({ hosts: [{ engine, agent }], nodes, members, tunnel })
@@ -192,6 +194,7 @@ class Attached implements AttachedCluster {
         return attached.limits.resources
       },
       processes,
+      contact,
       ...(tunnel && { tunnel }),
       facts: {},
       access: { ...access, list },
@@ -204,10 +207,11 @@ class Attached implements AttachedCluster {
       watchNodes: (observe) => exits.begin(nodes, observe),
       saveLogs: (folder) => saveLogs(nodes, folder),
       down: async () => {
+        contact.close()
         this.limits.clocks.close()
         tunnel?.close()
         agent.close()
-        await removeRun(engine, this.request.runId)
+        await contact.unlessEngineIsGone(() => removeRun(engine, this.request.runId))
       },
     }
   }

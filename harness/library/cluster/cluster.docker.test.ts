@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { baseImage } from '../../cluster/docker/dockerfile.ts'
 import { openEngine } from '../../cluster/docker/engine.ts'
 import { labelOf } from '../../cluster/docker/labels.ts'
+import { RELAY } from '../../cluster/docker/tunnel/tunnel.ts'
 import { succeeds } from '../../promises.ts'
 import { readGuide } from '../../testing/guide.ts'
 import type { TestCluster } from './index.ts'
@@ -187,7 +188,9 @@ test('a process that is killed or forgets to stop leaves nothing, and attached c
   await expect.poll(() => countCreated(job), { timeout: 120_000, interval: 250 }).toBe(0)
 
   vi.stubEnv('SCHISM_TUNNEL', 'always')
-  await using cluster = await attachContainers({ web: container.id })
+  vi.stubEnv('SCHISM_JOB', job)
+  const cluster = await attachContainers({ web: container.id })
+  onTestFinished(async () => void (await succeeds(cluster.stop())))
   vi.unstubAllEnvs()
   await expect.poll(() => connects(cluster, 'web')).toBe(true)
   // The port is now open, so `ready` notes it and waits for it from here on.
@@ -198,4 +201,12 @@ test('a process that is killed or forgets to stop leaves nothing, and attached c
   expect(cluster.endpoint('web').port).toBe(8080)
   await cluster.inject('partition', { shape: 'clients', targets: 'all' })
   expect(await connects(cluster, 'web')).toBe(false)
+
+  // A broken tunnel must not look like a broken system.
+  const filters = { label: [`${labelOf.job}=${job}`], name: [RELAY] }
+  const [relay] = await engine.listContainers({ filters })
+  await engine.getContainer(relay!.Id).kill()
+  await expect.poll(() => cluster.exits().catch(String)).toContain('lost contact')
+  await expect(cluster.stop()).rejects.toThrow('lost contact')
+  expect(await countCreated(job)).toBe(0)
 })

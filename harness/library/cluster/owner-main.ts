@@ -22,8 +22,8 @@ const end = killOwnTree
 const close = (): void => void succeeds(owner.stop()).then(end)
 
 process.on('message', ({ id, operation, args }: ToOwner) => {
-  const perform = async () => Reflect.apply(owner[operation], owner, args)
-  void perform()
+  void owner
+    .perform(operation, args)
     .then(
       (value) => send({ id, value }),
       (error: unknown) => send({ id, failure: classifyError(error) }),

@@ -6,6 +6,7 @@ import type { NodeWatch } from '../../cluster/cluster.ts'
 import { Interrupted, UsageError } from '../../errors.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import { succeeds } from '../../promises.ts'
+import { ContactWatch } from '../../run/contact-watch.ts'
 import { ManualFaults } from './faults.ts'
 import type { Operations } from './messages.ts'
 import { attachOthers, type Context, type OpenCluster, parse, startOwn, timeout } from './open.ts'
@@ -15,6 +16,7 @@ const LATE_FAULT_MS = 2000
 
 export class Owner implements Operations {
   private readonly interrupt = new AbortController()
+  private readonly contact = new ContactWatch(realClock(), () => {})
   private readonly ended: Exit[] = []
   /** The injections and heals that are under way. */
   private readonly changes = new Set<Promise<unknown>>()
@@ -24,6 +26,16 @@ export class Owner implements Operations {
   private watch: NodeWatch | undefined
 
   constructor(private readonly progress: (line: string) => void) {}
+
+  /** @throws the loss of the engine in place of any result: without the engine, correct nodes seem to crash or hang */
+  async perform(operation: keyof Operations, args: readonly unknown[]): Promise<unknown> {
+    if (operation === 'stop') return this.stop()
+    let result: unknown
+    await this.contact.guard(async () => {
+      result = await Reflect.apply(this[operation], this, args)
+    })
+    return result
+  }
 
   start(source: unknown, options: unknown): Promise<void> {
     return this.open((context) => startOwn(source, options, context))
@@ -76,7 +88,8 @@ export class Owner implements Operations {
   }
 
   stop(): Promise<void> {
-    this.stopping ??= this.tearDown()
+    // A test that only uses its own driver learns here why its connections failed.
+    this.stopping ??= this.tearDown().finally(() => this.contact.lost.throwIfAborted())
     return this.stopping
   }
 
@@ -91,6 +104,7 @@ export class Owner implements Operations {
       this.opened = { cluster, faults: new ManualFaults(cluster) }
     })
     await this.opening
+    this.contact.begin(this.running.contact)
     await this.ready()
     this.watch = this.running.watchNodes?.((seen) => seen.kind === 'exit' && this.ended.push(seen))
   }
@@ -109,6 +123,7 @@ export class Owner implements Operations {
     const { cluster, faults } = this.opened
     const settle = () => Promise.allSettled(this.changes)
     this.watch?.stop()
+    this.contact.end()
     try {
       if (cluster.isAttached) await settle().then(() => faults.healRest())
       else if (this.changes.size > 0) {
