@@ -44,9 +44,15 @@ const explainSocket = (
     return `permission denied on ${placeOf(endpoint)}: ${howToGetAccess(endpoint, platform)}`
   const start = findProduct(endpoint.path)?.howToStart
   const isAbsent = code === 'ENOENT' || code === 'ECONNREFUSED'
-  const reason = isAbsent ? '' : `${messageOf(error)}; `
-  const advice = start ?? (isAbsent ? howToInstall(platform) : 'restart the engine')
-  return `no Docker engine answers at ${placeOf(endpoint)}: ${reason}${advice}`
+  const place = `no Docker engine answers at ${placeOf(endpoint)}`
+  if (!isAbsent) return `${place}: ${messageOf(error)}; ${start ?? 'restart the engine'}`
+  const { source } = endpoint
+  if (source === undefined) return `${place}: ${start ?? howToInstall(platform)}`
+  // The setting may be left over from an engine that is no longer used.
+  const other = source.startsWith('Docker context')
+    ? 'choose another with "docker context use"'
+    : `unset ${source}`
+  return `${place}: ${start ?? 'start that engine'}, or ${other}`
 }
 
 const howToGetAccess = ({ path }: SocketEndpoint, platform: NodeJS.Platform): string => {

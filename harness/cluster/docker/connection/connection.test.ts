@@ -108,6 +108,14 @@ it.each([
   expect(explain(parseAddress(address), { code }, platform)).toMatch(advice)
 })
 
+it.each([
+  ['DOCKER_HOST', /start that engine, or unset DOCKER_HOST$/],
+  ['Docker context old', /start that engine, or choose another with "docker context use"$/],
+])('the advice for a dead engine that %s names is not to install one', (source, advice) => {
+  const endpoint = parseAddress('unix:///old.sock', { source })
+  expect(explain(endpoint, { code: 'ENOENT' }, 'linux')).toMatch(advice)
+})
+
 describe.skipIf(process.platform === 'win32')('a connection', () => {
   /** A server that answers every request as an engine answers /info, with the path of its socket as its name. */
   const serve = async (path: string, headers: OutgoingHttpHeaders = {}, status = 200) => {
