@@ -97,7 +97,7 @@ export class EngineContact implements Contact {
     this.report({ kind: 'outage', forMs, isFinal: true })
     this.loss.abort(
       new EnvironmentError(
-        `lost contact with the containers at ${engineAddress()}: ${why}; "schism clean" removes any that are left`,
+        `lost contact with the containers at ${engineAddress()}: ${why}; when the engine is back, "schism clean" removes them`,
       ),
     )
     // Ends the operations that wait for it.

@@ -12,7 +12,14 @@ import { refuseMissing } from './abilities.ts'
 import { type Agent, startAgent } from './agent.ts'
 import type { PreparedImage } from './build.ts'
 import { agentStorage, storageFor } from './disks/storage.ts'
-import { attempt, describeEngine, type Engine, type EngineInfo, openEngine } from './engine.ts'
+import {
+  attempt,
+  describeEngine,
+  type Engine,
+  type EngineInfo,
+  engineAddress,
+  openEngine,
+} from './engine.ts'
 import { refuseTakenSubnets } from './engine-host.ts'
 import { type Images, prepareImages } from './images.ts'
 import { labelOf, labelsOfRun } from './labels.ts'
@@ -151,12 +158,13 @@ const connectClients = async (
   first: { readonly engine: Engine; readonly agent: Agent },
   nodes: readonly DockerNode[],
   subnet: Subnet,
-  { runId, signal }: ClusterRequest,
+  { runId, signal, progress }: ClusterRequest,
 ): Promise<{ readonly host: Addresses; readonly tunnel?: OpenTunnel }> => {
   signal.throwIfAborted()
   const { networkPid: pid, addresses, helperImage: image, labels } = nodes[0]!
   if (await isRoutable(first.agent, { pid, addresses }, subnet.host.ipv4))
     return { host: subnet.host }
+  progress(`clients connect through a tunnel to the engine at ${engineAddress()}`)
   const all = nodes.flatMap((node) => addressesIn(node.addresses))
   const started = await startTunnel(first.engine, {
     name: containerName(runId, RELAY),

@@ -135,7 +135,7 @@ describe.runIf(isLinux)('the tunnel', () => {
     await once(socket, 'data')
     relay.kill()
     expect((await once(socket, 'error'))[0]).toMatchObject({ code: 'ECONNRESET' })
-    expect(tunnel.gone.reason.message).toBe('the tunnel broke')
+    expect(tunnel.gone.reason.message).toBe('the tunnel through the engine broke')
     expect(await tryEcho(endpoint)).toBe('connect ENETDOWN')
   })
 

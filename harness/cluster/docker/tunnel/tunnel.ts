@@ -90,7 +90,8 @@ export class OpenTunnel implements Tunnel {
         complaint = `: ${text.trim()}`
       },
       onEnd: () => {
-        if (!this.isClosed) this.ended.abort(new EnvironmentError(`the tunnel broke${complaint}`))
+        if (!this.isClosed)
+          this.ended.abort(new EnvironmentError(`the tunnel through the engine broke${complaint}`))
         multiplexer.close()
       },
     })
