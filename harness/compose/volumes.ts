@@ -66,6 +66,8 @@ interface Provided {
   readonly memory?: { readonly to: string; readonly options: string }
   /** Why it is not mounted. */
   readonly leftOut?: string
+  /** Whether its local source does not exist. Docker, too, mounts an empty folder then. */
+  readonly isMissing?: boolean
 }
 
 /** These mean the engine's host, which may be another machine, so it does not matter whether this one has them. */
@@ -85,8 +87,9 @@ const provide = (file: ComposeFile, mount: Mount, place: Place): Provided => {
   if (OF_THE_HOST.test(written))
     return { leftOut: 'containers get no sockets, devices or kernel files of the host' }
   const found = findSource(file, from!, place)
-  if (found === undefined)
-    return TIME_ZONE.test(written) ? { leftOut: 'this machine has no such file' } : { own: to }
+  if (found === undefined && TIME_ZONE.test(written))
+    return { leftOut: 'this machine has no such file' }
+  if (found === undefined) return { own: to, isMissing: true }
   if (!found.isDirectory() && !found.isFile())
     return { leftOut: 'it is neither a file nor a folder' }
   if (readOnly) return { bind: { from: from!, to } }
@@ -128,7 +131,9 @@ export const remarkVolumes = (file: ComposeFile, place: Place): void => {
     if (kind === 'volume' && readOnly)
       file.remark(`containers can write to ${to}, although the file makes it read-only`, service)
   for (const mount of mountsOf(file, service)) {
-    const { leftOut } = provide(file, mount, place)
+    const { leftOut, isMissing } = provide(file, mount, place)
+    if (isMissing)
+      file.remark(`${mount.from} does not exist, so ${mount.to} is an empty folder`, service)
     if (leftOut !== undefined)
       file.remark(`${mount.from} is not mounted, because ${leftOut}`, service)
   }
