@@ -40,8 +40,11 @@ const mayInstall = () =>
 
 /** Installs what the clone lacks, and builds it. */
 export const build = () => {
-  if (modified('node_modules/.package-lock.json') < modified('package-lock.json'))
+  if (modified('node_modules/.package-lock.json') < modified('package-lock.json')) {
+    console.error('installing dependencies…')
     npm('ci --include=dev --no-audit --no-fund')
+  }
+  console.error('building schism…')
   npm('run --silent build')
 }
 
