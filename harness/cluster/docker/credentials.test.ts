@@ -19,6 +19,7 @@ test.each([
   ['hub.example/team/server', { username: 'hub', password: 'one:two', serveraddress: usual }],
   ['own.example:5000/a', { username: 'own', password: 'three', serveraddress: 'own.example:5000' }],
   ['own.example/a', undefined],
+  ['OWN/a', undefined],
   ['other.hub.example/a', undefined],
   ['helped.example/a', undefined],
 ])('%s is pulled with the login of its own registry, or with none', (image, expected) =>

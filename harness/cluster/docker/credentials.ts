@@ -21,9 +21,9 @@ interface DockerConfig {
   readonly credHelpers?: Readonly<Record<string, string>>
 }
 
-/** The registry in the name of an image; undefined for the engine's default. */
+/** The registry in the name of an image; undefined for the engine's default. Only a host may have capitals. */
 export const registryOf = (reference: string): string | undefined =>
-  /^(localhost|[^/]*[.:][^/]*)\//.exec(reference)?.[1]
+  /^(localhost|[^/]*[.:A-Z][^/]*)\//.exec(reference)?.[1]
 
 /** @returns undefined if there are none or they cannot be read: a public image needs none */
 export const findCredentials = async (

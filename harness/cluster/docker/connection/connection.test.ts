@@ -89,6 +89,7 @@ describe('the engine is the one that docker would use', () => {
     [{ DOCKER_HOST: 'tcp://host', DOCKER_TLS_VERIFY: '1' }, 'ca.pem does not exist'],
     [{ DOCKER_HOST: 'https://host' }, 'DOCKER_HOST: https://host: expected unix:///PATH'],
     [{ DOCKER_HOST: 'ssh://me:secret@host' }, 'ssh://me:PASSWORD@host: expected'],
+    [{ DOCKER_HOST: 'me:secret@host' }, 'DOCKER_HOST: me:PASSWORD@host: expected'],
     [{ DOCKER_HOST: 'ssh://-oProxyCommand=reboot' }, 'expected'],
     [{ DOCKER_HOST: 'ssh://`reboot`@host' }, 'expected'],
     [{ DOCKER_HOST: 'ssh://host/a;reboot' }, 'expected'],

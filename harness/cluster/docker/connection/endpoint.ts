@@ -59,7 +59,7 @@ export const parseAddress = (text: string, context: AddressContext = {}): Endpoi
   const [, scheme = 'tcp', rest = ''] = /^(?:(\w+):\/\/)?(.*)$/s.exec(text.trim())!
   const endpoint = parseRest(scheme, rest, context)
   if (endpoint !== undefined) return endpoint
-  const shown = text.replace(/(\/\/[^:/]*):.*@/, '$1:PASSWORD@')
+  const shown = text.replace(/:(?!\/\/).*@/s, ':PASSWORD@')
   throw new NoEngine(
     `${context.source}: ${shown}: expected unix:///PATH, npipe:////./pipe/NAME, tcp://HOST:PORT or ssh://USER@HOST`,
   )
