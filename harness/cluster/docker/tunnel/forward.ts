@@ -14,7 +14,7 @@ import { EnvironmentError } from '../../../errors.ts'
 import type { Endpoint } from '../../../plugin/members.ts'
 import { succeeds } from '../../../promises.ts'
 import { LOOPBACK, listen } from './loopback.ts'
-import { type Multiplexer, resetSocket } from './multiplexer.ts'
+import { type Multiplexer, resetSocket, type Stream, WINDOW_BYTES } from './multiplexer.ts'
 
 /** How often a node that refuses is asked again, ms. */
 const POLL_MS = 25
@@ -30,6 +30,8 @@ export class Forward {
   /** The number of callers that keep the port closed. */
   private holds = 0
   private isClosed = false
+  /** The streams of clients that the node has not accepted yet. */
+  private readonly unopened = new Set<Stream>()
 
   private constructor(
     private readonly multiplexer: Multiplexer,
@@ -52,6 +54,8 @@ export class Forward {
   hold(): () => void {
     this.holds++
     this.refuse()
+    // Their requests were meant for this server, and must not reach the next one.
+    for (const stream of this.unopened) stream.reset()
     return () => {
       this.holds--
     }
@@ -93,27 +97,54 @@ export class Forward {
 
   private async isRefused(): Promise<boolean> {
     const stream = this.multiplexer.open(this.target)
-    // The ping tells a silent node from a slow tunnel.
-    const timer = setTimeout(() => this.multiplexer.ping().then(giveUp), SILENCE_MS)
-    let isAnswered = false
-    const giveUp = () => isAnswered || stream.reset()
+    this.resetIfSilent(stream)
     const failure = await stream.opened
-    isAnswered = true
-    clearTimeout(timer)
     if (failure === undefined) stream.end()
-    return failure !== undefined && failure !== 'ECONNABORTED'
+    return isRefusal(failure)
   }
 
+  /** Gives up the attempt to open a stream, unless the node answers soon. */
+  private resetIfSilent(stream: Stream): void {
+    let isAnswered = false
+    const giveUp = () => isAnswered || stream.reset()
+    // The ping tells a silent node from a slow tunnel.
+    const timer = setTimeout(() => this.multiplexer.ping().then(giveUp), SILENCE_MS)
+    void stream.opened.then(() => {
+      isAnswered = true
+      clearTimeout(timer)
+    })
+  }
+
+  /** The relay would try to connect for minutes, so the attempt must end with its client, or a request would arrive long after. */
   private accept(socket: Socket): void {
     const stream = this.multiplexer.open(this.target)
+    const unsent: Buffer[] = []
+    const giveUp = (): void => stream.reset()
+    // A client that has left looks like one that has closed only its own direction, and waits for the answer.
+    const giveUpSoon = (): void => this.resetIfSilent(stream)
+    // Only a socket that is read notices its end.
+    const keep = (data: Buffer): void => {
+      unsent.push(data)
+      if (socket.bytesRead < WINDOW_BYTES) return
+      socket.pause()
+      giveUpSoon()
+    }
+    socket.on('data', keep).on('end', giveUpSoon).on('close', giveUp)
+    this.unopened.add(stream)
     void stream.opened.then((failure) => {
-      if (failure === undefined) return stream.attach(socket)
+      this.unopened.delete(stream)
+      socket.off('data', keep).off('end', giveUpSoon).off('close', giveUp)
+      if (failure === undefined) return stream.attach(socket, unsent.splice(0))
       // First, because the client may try again at once.
-      this.refuse()
+      if (isRefusal(failure)) this.refuse()
       resetSocket(socket)
     })
   }
 }
+
+/** An attempt that was given up here says nothing about the node. */
+const isRefusal = (failure: string | undefined): boolean =>
+  failure !== undefined && failure !== 'ECONNABORTED'
 
 /**
  * Finds a free TCP port, and takes the UDP port of the same number as a lock. Without it, another schism could take the

@@ -48,22 +48,27 @@ export class Stream {
     })
   }
 
-  /** Joins an open stream with a local socket, which must allow half-open connections. */
-  attach(socket: Socket): void {
+  /**
+   * Joins an open stream with a local socket, which must allow half-open connections.
+   * @param unsent what was already read from the socket
+   */
+  attach(socket: Socket, unsent: readonly Buffer[] = []): void {
     if (socket.destroyed) {
       this.reset()
       return
     }
     this.socket = socket
-    socket.on('data', (data: Buffer) => {
+    const pass = (data: Buffer): void => {
+      if (this.isOver) return
       this.send('D', data)
       this.credit -= data.length
       if (this.credit <= 0) socket.pause()
-    })
+    }
+    socket.on('data', pass).resume()
+    for (const data of unsent) pass(data)
     if (socket.readableEnded) this.send('E')
     else socket.on('end', () => this.send('E'))
     socket.on('error', () => this.reset()).on('close', this.forget)
-    socket.resume()
     for (const [letter, body] of this.early.splice(0)) this.receive(letter, body)
   }
 
@@ -105,9 +110,15 @@ export class Stream {
   }
 }
 
-/** Node refuses to reset a socket that it is shutting down. */
-export const resetSocket = (socket: Socket): void =>
-  void (socket.destroyed || socket.writableEnded ? socket.destroy() : socket.resetAndDestroy())
+/**
+ * Node refuses to reset a socket that it is shutting down. That one first writes what it holds, or a part of a reply would look
+ * like the whole. It is read meanwhile, because its client may be blocked in a write.
+ */
+export const resetSocket = (socket: Socket): void => {
+  if (socket.destroyed) return
+  if (socket.writableEnded) socket.resume().destroySoon()
+  else socket.resetAndDestroy()
+}
 
 export class Multiplexer {
   private readonly streams = new Map<number, Stream>()

@@ -1,7 +1,8 @@
 /**
  * Sends this process' TCP connections to the addresses of a cluster through the tunnel's proxy. Every driver that is written
  * in JavaScript connects by `Socket.prototype.connect`, so this also covers addresses that a driver learns from the cluster,
- * as those of Sentinel and Redis Cluster do. Connections to other addresses are not touched.
+ * as those of Sentinel and Redis Cluster do. Connections to other addresses are not touched, and neither are those to a name:
+ * Node fixes the port before it looks the name up.
  *
  * The socket stays in the state `connecting` until the node has accepted, and fails with the error of the real attempt. So
  * a driver sees a refusal as a refusal, and a cut link as a connection that takes too long.

@@ -54,6 +54,8 @@ sub send_unsent {
     return if !defined $count && must_wait();
     # Reading still delivers what the node has sent before its reset, and then ends the stream.
     return fail($id) if !defined $count && $stream->{node_ended};
+    # The kernel reports an error only once, so reading would find a clean end. EPIPE means that there was one.
+    $stream->{error} ||= $! + 0 if !defined $count && !$!{EPIPE};
     $count //= length $stream->{unsent};
     substr($stream->{unsent}, 0, $count) = '';
     if (($stream->{passed} += $count) >= $window / 4) {
@@ -72,6 +74,7 @@ sub receive {
   return must_wait() || fail($id) unless defined $count;
   $stream->{credit} -= $count;
   return emit('D', $id, $data) if $count;
+  if ($stream->{error}) { $! = $stream->{error}; return fail($id) }
   emit('E', $id);
   $stream->{node_ended} = 1;
   send_unsent($id, $stream);

@@ -2,6 +2,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
 import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2'
 import { type AddressInfo, connect, createServer, type Server, Socket } from 'node:net'
@@ -9,6 +10,7 @@ import { buffer, text } from 'node:stream/consumers'
 import { setTimeout as wait } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Endpoint } from '../../../plugin/members.ts'
+import { Stream } from './multiplexer.ts'
 import { OpenTunnel, relayCommand } from './tunnel.ts'
 
 const host = '127.0.0.2'
@@ -40,6 +42,21 @@ const findClosedPort = async (): Promise<Endpoint> => {
   const endpoint = await serve(server)
   server.close()
   return endpoint
+}
+
+/** A server that accepts nobody. One connection fills its queue, and after that it is as silent as a cut link. */
+const serveSilently = async (): Promise<Endpoint> => {
+  const program = `use Socket; socket(S, AF_INET, SOCK_STREAM, 0); bind(S, pack_sockaddr_in(0, inet_aton('${host}')));
+    listen(S, 0); syswrite(STDOUT, (unpack_sockaddr_in(getsockname(S)))[0]); <STDIN>`
+  const server = spawn('perl', ['-e', program])
+  onTestFinished(() => void server.kill())
+  return { host, port: Number(String(await once(server.stdout, 'data'))) }
+}
+
+/** The number of this machine's sockets that are in the state SYN_SENT towards a node. */
+const countAttempts = ({ port }: Endpoint): number => {
+  const hex = port.toString(16).toUpperCase().padStart(4, '0')
+  return readFileSync('/proc/net/tcp', 'utf8').split(` 0200007F:${hex} 02 `).length - 1
 }
 
 /** The answer of an echo server, or where and how the connection failed. */
@@ -137,6 +154,53 @@ describe.runIf(isLinux)('the tunnel', () => {
     expect((await once(socket, 'error'))[0]).toMatchObject({ code: 'ECONNRESET' })
     expect(tunnel.gone.reason.message).toBe('the tunnel through the engine broke')
     expect(await tryEcho(endpoint)).toBe('connect ENETDOWN')
+  })
+
+  test('passes on a reset that the relay meets while it writes', async () => {
+    await open()
+    const server = createServer({ pauseOnConnect: true })
+    const socket = connect(await serve(server))
+    socket.write(Buffer.alloc(32 * 2 ** 20))
+    const [peer] = await once(server, 'connection')
+    await wait(200)
+    peer.resetAndDestroy()
+    await expect(once(socket.resume(), 'end')).rejects.toMatchObject({ code: 'ECONNRESET' })
+  })
+
+  test('delivers all of a reply that had ended before a reset', async () => {
+    const server = createServer({ allowHalfOpen: true })
+    const client = connect(await serve(server))
+    const ignore = () => {}
+    const stream = new Stream(ignore, ignore)
+    stream.attach((await once(server, 'connection'))[0])
+    const reply = Buffer.alloc(16 * 2 ** 20)
+    stream.receive('D', reply)
+    stream.receive('E', Buffer.alloc(0))
+    stream.receive('R', Buffer.from('EPIPE'))
+    expect((await buffer(client)).length).toBe(reply.length)
+  })
+
+  test('stops connecting for clients of a forwarded port that have left, or whose node is killed', async () => {
+    const { tunnel } = await open()
+    const endpoint = await serveSilently()
+    const local = await tunnel.forward(endpoint)
+    const expectAttempts = (count: number) =>
+      expect.poll(() => countAttempts(endpoint), { timeout: 10_000 }).toBe(count)
+    const send = (data: string | Buffer) => {
+      const socket = connect(local).on('error', () => {})
+      socket.write(data)
+      return socket
+    }
+    const [resetting, closing] = [send('one'), send('two'), send('stays')]
+    await expectAttempts(3)
+    resetting.resetAndDestroy()
+    await expectAttempts(2)
+    closing.destroy()
+    // The end of this one is hidden behind its data.
+    const large = send(Buffer.alloc(2 * 2 ** 20)).end()
+    await new Promise((resolve) => large.on('close', resolve))
+    await expectAttempts(1)
+    await tunnel.whileEnding([host], () => expectAttempts(0))
   })
 
   test('speaks SOCKS5, and only to the nodes', async () => {
