@@ -4,6 +4,7 @@ import { linkSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync }
 import { createServer, get, type OutgoingHttpHeaders, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { attempt, engineAddress, openEngine, whyNoEngine } from '../engine.ts'
 import { explain } from './advice.ts'
@@ -182,6 +183,31 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     await once(server, 'request')
     vi.advanceTimersByTime(20_000)
     expect(await reason).toContain('no answer within 20 s')
+  })
+
+  it('fails all requests when the engine falls silent, but not while it answers pings', async () => {
+    const server = (await serve('engine.sock')).removeAllListeners('request')
+    let isSilent = false
+    server.on('request', ({ url }, response) => url === '/_ping' && !isSilent && response.end())
+    vi.stubEnv('DOCKER_HOST', `unix://${home}/engine.sock`)
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    let outcome = 'pending'
+    askName().catch(({ message }) => {
+      outcome = message
+    })
+    const passMinutes = async (minutes: number) => {
+      for (let tick = 0; tick < 12 * minutes; tick++) {
+        vi.advanceTimersByTime(5000)
+        await wait(2)
+      }
+    }
+    await once(server, 'request')
+    await passMinutes(3)
+    expect(outcome).toBe('pending')
+    isSilent = true
+    await passMinutes(2)
+    expect(outcome).toContain('has not answered for 60 s')
+    await expect(askName()).rejects.toThrow('has not answered for 60 s')
   })
 
   const fakeSsh = (script: string): void => {

@@ -5,11 +5,13 @@
  * Node's own agent makes a new connection for every request that finds none idle. A login by SSH takes far longer than most
  * requests do, so here a request takes whichever comes first: a new connection, or one that another request has finished with.
  */
-import { Agent, type ClientRequest, type IncomingMessage } from 'node:http'
-import { codeOf, explain } from './advice.ts'
+import { once } from 'node:events'
+import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
+import { codeOf, explain, placeOf } from './advice.ts'
 import type { Candidates } from './choose.ts'
 import { type Connection, dial, dialAndPing } from './dial.ts'
 import { type Endpoint, NoEngine } from './endpoint.ts'
+import { MAX_SILENCE_MS, Watchdog } from './watchdog.ts'
 
 /** By default, sshd begins to drop connections when 10 have not yet logged in. Other processes need some of those. */
 const LOGINS_AT_ONCE = 3
@@ -40,6 +42,9 @@ export class Pool extends Agent {
   /** Connections that no request has used yet. */
   private readonly unused = new Set<Connection>()
   private dialing = 0
+  private readonly watchdog = new Watchdog(this)
+  /** Set for a while after the engine has fallen silent, so that each step of a teardown fails at once. */
+  private silence: NoEngine | undefined
 
   constructor(
     readonly listCandidates: () => Candidates,
@@ -85,6 +90,24 @@ export class Pool extends Agent {
     connection.setTimeout(IDLE_MS, () => this.unused.delete(connection) && connection.destroy())
     connection.on('error', forget).on('end', forget).on('close', forget)
     this.unused.add(connection)
+    this.watchdog.add(connection)
+  }
+
+  async ping(): Promise<void> {
+    const request = get({ agent: this, socketPath: 'engine', path: '/_ping' })
+    const [response] = await once(request, 'response')
+    response.resume()
+  }
+
+  giveUp(): NoEngine {
+    this.silence = new NoEngine(
+      `the engine at ${placeOf(this.endpoint!)} has not answered for ${MAX_SILENCE_MS / 1000} s; restart it`,
+    )
+    setTimeout(() => {
+      this.silence = undefined
+    }, MAX_SILENCE_MS).unref()
+    this.failWaiting(this.silence)
+    return this.silence
   }
 
   addRequest(request: ClientRequest, options: unknown): void {
@@ -100,13 +123,19 @@ export class Pool extends Agent {
     return connection!.ref()
   }
 
-  private hasConnection(): boolean {
-    const idle = Object.values(this.freeSockets).flat()
-    return this.unused.size > 0 || idle.some((socket) => !socket!.destroyed)
+  countIdle(): number {
+    const free = Object.values(this.freeSockets).flat()
+    return this.unused.size + free.filter((socket) => !socket!.destroyed).length
+  }
+
+  private failWaiting(error: unknown): void {
+    for (const { request } of this.waiting.splice(0))
+      Reflect.apply(request.onSocket, request, [undefined, error])
   }
 
   private serve(): void {
-    while (this.waiting.length > 0 && this.hasConnection()) {
+    if (this.silence !== undefined) this.failWaiting(this.silence)
+    while (this.waiting.length > 0 && this.countIdle() > 0) {
       const { request, options } = this.waiting.shift()!
       addRequest.call(this, request, options)
     }
@@ -122,9 +151,7 @@ export class Pool extends Agent {
       if (endpoint === undefined) await this.find()
       else this.keep(await dial(endpoint))
     } catch (error) {
-      const failure = endpoint === undefined ? error : this.describe(endpoint, error)
-      for (const { request } of this.waiting.splice(0))
-        Reflect.apply(request.onSocket, request, [undefined, failure])
+      this.failWaiting(endpoint === undefined ? error : this.describe(endpoint, error))
     }
     this.dialing--
     this.serve()

@@ -1,0 +1,54 @@
+/**
+ * Notices an engine that falls silent, as a frozen virtual machine does. Its connections stay open, and requests cannot have
+ * deadlines of their own: a build or the wait for a container may take any time.
+ */
+import { succeeds } from '../../../promises.ts'
+import type { Connection } from './dial.ts'
+
+const TICK_MS = 5000
+/** Ticks are counted and not timed, so a laptop may sleep. */
+const MAX_SILENT_TICKS = 12
+export const MAX_SILENCE_MS = MAX_SILENT_TICKS * TICK_MS
+
+interface WatchedPool {
+  /** Settles when the engine answers or the request fails. */
+  ping(): Promise<unknown>
+  countIdle(): number
+  /** Returns the error with which all connections are closed. */
+  giveUp(): Error
+}
+
+export class Watchdog {
+  private readonly connections = new Set<Connection>()
+  private timer: NodeJS.Timeout | undefined
+  /** Since the last ping was sent; undefined if that ping has ended. */
+  private silentTicks: number | undefined
+
+  constructor(private readonly pool: WatchedPool) {}
+
+  add(connection: Connection): void {
+    this.connections.add(connection)
+    this.timer ??= setInterval(() => this.tick(), TICK_MS).unref()
+    connection.once('close', () => {
+      this.connections.delete(connection)
+      if (this.connections.size > 0) return
+      clearInterval(this.timer)
+      this.timer = undefined
+    })
+  }
+
+  private tick(): void {
+    if (this.silentTicks === undefined) {
+      if (this.connections.size > this.pool.countIdle()) void this.ping()
+    } else if (++this.silentTicks >= MAX_SILENT_TICKS) {
+      const error = this.pool.giveUp()
+      for (const connection of this.connections) connection.destroy(error)
+    }
+  }
+
+  private async ping(): Promise<void> {
+    this.silentTicks = 0
+    await succeeds(this.pool.ping())
+    this.silentTicks = undefined
+  }
+}
