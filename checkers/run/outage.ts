@@ -45,6 +45,6 @@ export const exceptOutages = (evidence: keyof typeof rules, check: Checker): Che
     if (first !== undefined) return { ...verdict, anomalies: [first, ...rest] }
     const [anomaly] = verdict.anomalies
     const when = formatTime(Math.max(0, beginOf(findCause(anomaly)!)))
-    const reason = `schism lost contact with the containers at ${when}, which may explain this: ${anomaly.summary}`
+    const reason = `schism had no contact or only slow contact with the containers from ${when}, which may explain this: ${anomaly.summary}`
     return { valid: 'unknown', code: 'lost-contact', reason }
   }, check)

@@ -12,9 +12,11 @@ import { type Engine, engineAddress } from './engine.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
 
 const HEARTBEAT_MS = 250
-/** So many heartbeats without an answer are an outage. They are counted and not timed, because this process may be the slow one. */
-const OUTAGE_MISSED = 8
-/** After so many, contact is lost. */
+/** A slower round trip does not count as contact, because clients give up a connection attempt after about this time; ms. */
+export const SLOW_ROUND_TRIP_MS = 200
+/** So long without contact is an outage, also if this process was the one that stood still; ms. */
+const OUTAGE_MS = 2000
+/** After so many heartbeats without any answer, contact is lost. They are counted and not timed, so a laptop may sleep. */
 const MOST_MISSED = 60
 /** How long the engine may take to show that it is still there, after contact was lost; ms. */
 const ENGINE_MS = 3000
@@ -28,7 +30,8 @@ export class EngineContact implements Contact {
   private readonly loss = new AbortController()
   private readonly listeners = new Set<(outage: Outage) => void>()
   private readonly heartbeat: NodeJS.Timeout | undefined
-  private lastAnswerMs = monotonicMs()
+  /** The time until which there was contact, or an outage has been reported. */
+  private knownUntilMs = monotonicMs()
   private missed = 0
   private engineAnswers: Promise<boolean> | undefined
 
@@ -57,6 +60,7 @@ export class EngineContact implements Contact {
     const signal = AbortSignal.any([this.lost, answered.signal])
     await Promise.race([this.ask(), succeeds(wait(2 * MOST_MISSED * HEARTBEAT_MS, 0, { signal }))])
     answered.abort()
+    if (this.tunnel !== undefined && !this.lost.aborted) this.reportOutageUntilNow()
   }
 
   /** Skips work for an engine that is gone. It would fail or hang, and the loss is already reported. */
@@ -83,17 +87,25 @@ export class EngineContact implements Contact {
   }
 
   private async pingTunnel(): Promise<void> {
+    const sentMs = monotonicMs()
     if (!(await succeeds(this.tunnel!.ping())) || this.lost.aborted) return
-    const forMs = Math.round(monotonicMs() - this.lastAnswerMs)
-    this.lastAnswerMs = monotonicMs()
-    if (this.missed >= OUTAGE_MISSED) this.report({ kind: 'outage', forMs })
     this.missed = 0
+    if (monotonicMs() - sentMs >= SLOW_ROUND_TRIP_MS) return
+    this.reportOutageUntilNow()
+    this.knownUntilMs = monotonicMs()
+  }
+
+  private reportOutageUntilNow(): void {
+    const forMs = Math.round(monotonicMs() - this.knownUntilMs)
+    if (forMs < OUTAGE_MS) return
+    this.knownUntilMs += forMs
+    this.report({ kind: 'outage', forMs })
   }
 
   private lose(why: string): void {
     if (this.lost.aborted) return
     this.close()
-    const forMs = this.tunnel ? Math.round(monotonicMs() - this.lastAnswerMs) : 0
+    const forMs = this.tunnel ? Math.round(monotonicMs() - this.knownUntilMs) : 0
     this.report({ kind: 'outage', forMs, isFinal: true })
     this.loss.abort(
       new EnvironmentError(

@@ -3,6 +3,7 @@
  * behind: the next run removes them.
  */
 
+import { monotonicMs } from '../../clock.ts'
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { ClusterNode, Member, Peer } from '../../plugin/members.ts'
 import { settleAll } from '../../promises.ts'
@@ -11,6 +12,7 @@ import { readVersions } from '../versions.ts'
 import { refuseMissing } from './abilities.ts'
 import { type Agent, startAgent } from './agent.ts'
 import type { PreparedImage } from './build.ts'
+import { SLOW_ROUND_TRIP_MS } from './contact.ts'
 import { agentStorage, storageFor } from './disks/storage.ts'
 import {
   attempt,
@@ -173,9 +175,20 @@ const connectClients = async (
     network: subnet.name,
     listAddresses: () => all,
   })
-  if (started.addresses !== undefined) return { host: started.addresses, tunnel: started.tunnel }
+  if (started.addresses !== undefined) {
+    await warnIfSlow(started.tunnel, progress)
+    return { host: started.addresses, tunnel: started.tunnel }
+  }
   started.tunnel.close()
   throw new EnvironmentError(`the engine gave the tunnel's relay no address in ${subnet.ipv4}`)
+}
+
+const warnIfSlow = async (tunnel: OpenTunnel, progress: ClusterRequest['progress']) => {
+  const sentMs = monotonicMs()
+  await tunnel.ping()
+  const ms = Math.round(monotonicMs() - sentMs)
+  if (ms >= SLOW_ROUND_TRIP_MS)
+    progress(`warning: a round trip through the tunnel takes ${ms} ms, so clients may time out`)
 }
 
 const markAsKept = (engine: Engine, runId: string) =>

@@ -1,0 +1,37 @@
+import { afterEach, expect, test, vi } from 'vitest'
+import type { Outage } from '../cluster.ts'
+import { EngineContact } from './contact.ts'
+import type { OpenTunnel } from './tunnel/tunnel.ts'
+
+afterEach(() => vi.useRealTimers())
+
+/** The outages of a tunnel whose pings take `roundTripMs`, after ten seconds. */
+const listOutages = async (roundTripMs: number, pauseMs = 0): Promise<Outage[]> => {
+  vi.useFakeTimers({
+    toFake: ['setInterval', 'clearInterval', 'setTimeout', 'performance', 'hrtime'],
+  })
+  const ping = () => new Promise((answer) => setTimeout(answer, roundTripMs))
+  const tunnel = { ping, gone: new AbortController().signal } as unknown as OpenTunnel
+  const contact = new EngineContact([], tunnel)
+  const outages: Outage[] = []
+  contact.watch((outage) => outages.push(outage))
+  await vi.advanceTimersByTimeAsync(10_000)
+  // No heartbeat is sent, as if the process stood still.
+  contact.close()
+  await vi.advanceTimersByTimeAsync(pauseMs)
+  await Promise.all([contact.confirm(), vi.advanceTimersByTimeAsync(roundTripMs)])
+  expect(contact.lost.aborted).toBe(false)
+  return outages
+}
+
+test('a fast tunnel has no outage', async () => {
+  expect(await listOutages(50)).toEqual([])
+})
+
+test('a tunnel that answers every ping, but slowly, has an outage', async () => {
+  expect(await listOutages(700)).toEqual([{ kind: 'outage', forMs: 10_700 }])
+})
+
+test('a controller that stands still has an outage', async () => {
+  expect(await listOutages(50, 6000)).toHaveLength(1)
+})
