@@ -132,7 +132,7 @@ describe('a data folder of its own', () => {
     const storage = agentStorage('plain', new Map(), labels)
     const agent = await startAgent(engine, { name, image, labels, storage })
     try {
-      expect(await tryVolume(agent)).toMatch(/^no ext4 on a loop device .*loop-control/)
+      expect(await tryVolume(agent)).toMatch(/^no ext4 on a loop device: .*loop-control/)
     } finally {
       agent.close()
       await removeLabelled(engine, (found) => found['schism.run'] === runId)
