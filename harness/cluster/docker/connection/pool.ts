@@ -7,6 +7,7 @@
  */
 import { once } from 'node:events'
 import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
+import { inspect } from 'node:util'
 import { codeOf, explain, placeOf } from './advice.ts'
 import type { Candidates } from './choose.ts'
 import { type Connection, dial, dialAndPing } from './dial.ts'
@@ -53,6 +54,11 @@ export class Pool extends Agent {
     // Node does not let idle connections keep the process alive.
     super({ keepAlive: true, timeout: IDLE_MS })
     this.on('free', () => this.serve())
+  }
+
+  /** dockerode prints the agent of every request for its debug log, even if that is off. All sockets would take milliseconds. */
+  [inspect.custom](): string {
+    return 'Pool'
   }
 
   /** A failure is not remembered: the engine may be started later. @throws NoEngine */
