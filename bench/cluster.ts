@@ -15,7 +15,12 @@ export const withCluster = async (
   work: (cluster: RunningCluster) => Promise<void>,
 ): Promise<void> => {
   const cluster = await dockerCluster.up({
-    ...{ runId: `bench-${process.pid}`, systemName, system, nodes, needs, signal: never },
+    runId: `bench-${process.pid}`,
+    systemName,
+    system,
+    nodes,
+    needs,
+    signal: never,
     options: Object.fromEntries(
       Object.entries(system.options).map(([name, option]) => [name, option.default]),
     ),

@@ -45,7 +45,10 @@ const elle: Readonly<Record<Model, readonly (number | undefined)[]>> = {
 
 const serializable = (model: Model): readonly Row[] =>
   lengths.map((transactions, at) => ({
-    ...{ name: 'strict serializable', database: 'serializable', model, transactions },
+    name: 'strict serializable',
+    database: 'serializable',
+    model,
+    transactions,
     elleSeconds: elle[model][at]!,
   }))
 
@@ -66,18 +69,29 @@ const lists = (transactions: number, elleSeconds: Readonly<Record<string, number
 const rows: readonly Row[] = [
   ...serializable('list-append'),
   {
-    ...{ name: 'the same, file', database: 'serializable', model: 'list-append', file: true },
-    ...{ transactions: 1_000_000, elleSeconds: 159 },
+    name: 'the same, file',
+    database: 'serializable',
+    model: 'list-append',
+    file: true,
+    transactions: 1_000_000,
+    elleSeconds: 159,
   },
   ...serializable('rw-register'),
   {
-    ...{ name: 'wfr-keys', database: 'serializable', model: 'rw-register' },
-    ...{ transactions: 1_000_000, sources: ['wfr-keys'] },
+    name: 'wfr-keys',
+    database: 'serializable',
+    model: 'rw-register',
+    transactions: 1_000_000,
+    sources: ['wfr-keys'],
   },
   ...[10_000, 100_000].map(
     (transactions, at): Row => ({
-      ...{ name: 'linearizable-keys', database: 'serializable', model: 'rw-register' },
-      ...{ transactions, sources: ['linearizable-keys'], elleSeconds: [73][at]! },
+      name: 'linearizable-keys',
+      database: 'serializable',
+      model: 'rw-register',
+      transactions,
+      sources: ['linearizable-keys'],
+      elleSeconds: [73][at]!,
     }),
   ),
   ...lists(10_000, { snapshots: 0.9, 'no control': 12.1, 'giant component': 3.4 }),

@@ -47,7 +47,9 @@ test.each([
       nodes: [{ name: 'a' }, { name: 'b' }],
       processes: { terminate: ignore, start: ignore },
       versions: {
-        ...{ steps: ['1', '2', '3'], finish: ignore, of: (name: string) => running[name] },
+        steps: ['1', '2', '3'],
+        finish: ignore,
+        of: (name: string) => running[name],
         change: async (name: string, version: string) => {
           running[name] = version
           changes.push(`${name} ${version}`)

@@ -54,7 +54,9 @@ describe('a term with two leaders is a violation', () => {
 
   test('that the nemesis saw', () => {
     const observed = (leader: string): EventInput => ({
-      ...{ process: 'nemesis', type: 'info', f: 'observe' },
+      process: 'nemesis',
+      type: 'info',
+      f: 'observe',
       value: { kind: 'leader', term: 2, leader },
     })
     const history = History.from([observed('n1'), observed('n2')])

@@ -142,7 +142,11 @@ describe('a lock is read where', () => {
 
 describe('a lock with a lease', () => {
   const at = (ms: number, process: number, type: 'invoke' | 'ok', f: string): EventInput => ({
-    ...{ time: ms * 1e6, process, type, f, value: f === 'acquire' ? { ttlMs: 100 } : null },
+    time: ms * 1e6,
+    process,
+    type,
+    f,
+    value: f === 'acquire' ? { ttlMs: 100 } : null,
   })
   const held = [at(0, 0, 'invoke', 'acquire'), at(5, 0, 'ok', 'acquire')]
   const second = (ms: number) => [at(50, 1, 'invoke', 'acquire'), at(ms, 1, 'ok', 'acquire')]

@@ -52,20 +52,19 @@ test('answers and gaps are counted before, during and after the faults', () => {
   expect(availability(outage, unlimited)).toEqual({
     valid: true,
     stats: {
-      ...{
-        'operations.before': 4,
-        'answered.before': 1,
-        'answered.before.read': 1,
-        'gapMs.before': 10,
-      },
-      ...{
-        'operations.during': 2,
-        'answered.during': 0,
-        'answered.during.read': 0,
-        'gapMs.during': 250,
-      },
-      ...{ 'operations.after': 2, 'answered.after': 0.5, 'answered.after.read': 0 },
-      ...{ 'answered.after.cas': 1, 'gapMs.after': 70 },
+      'operations.before': 4,
+      'answered.before': 1,
+      'answered.before.read': 1,
+      'gapMs.before': 10,
+      'operations.during': 2,
+      'answered.during': 0,
+      'answered.during.read': 0,
+      'gapMs.during': 250,
+      'operations.after': 2,
+      'answered.after': 0.5,
+      'answered.after.read': 0,
+      'answered.after.cas': 1,
+      'gapMs.after': 70,
     },
   })
 })
@@ -89,7 +88,10 @@ test('faults that overlap are one time, and one that is not healed lasts for eve
     phase: string,
     type: 'invoke' | 'ok',
   ): EventInput => ({
-    ...{ time: ms * 1e6, process: 'nemesis', type, f: 'kill' },
+    time: ms * 1e6,
+    process: 'nemesis',
+    type,
+    f: 'kill',
     value: { phase, episode, evidence: { held: true, summary: '' } },
   })
   const events = [

@@ -9,7 +9,10 @@ const operation = (ms: number, took: number, type: 'ok' | 'info', f = 'read'): E
   { process: ms, type, f, value: null, time: (ms + took) * 1e6 },
 ]
 const fault = (ms: number, phase: string, type: 'invoke' | 'ok'): EventInput => ({
-  ...{ process: 'nemesis', type, f: 'kill', time: ms * 1e6 },
+  process: 'nemesis',
+  type,
+  f: 'kill',
+  time: ms * 1e6,
   value: { phase, episode: 1, evidence: { held: true, summary: '' } },
 })
 
@@ -26,18 +29,22 @@ describe('latencies are told', () => {
     expect(latency(history, unlimited)).toEqual({
       valid: true,
       stats: {
-        ...{
-          'perSecond.ok': 1.5,
-          'perSecond.ok.max': 2,
-          'perSecond.info': 0.5,
-          'perSecond.info.max': 1,
-        },
-        ...{ 'count.read.ok.before': 2, 'latencyMs.read.ok.before.p50': 5 },
-        ...{ 'latencyMs.read.ok.before.p99': 7, 'latencyMs.read.ok.before.max': 7 },
-        ...{ 'count.read.ok.after': 1, 'latencyMs.read.ok.after.p50': 10 },
-        ...{ 'latencyMs.read.ok.after.p99': 10, 'latencyMs.read.ok.after.max': 10 },
-        ...{ 'count.write.info.during': 1, 'latencyMs.write.info.during.p50': 500 },
-        ...{ 'latencyMs.write.info.during.p99': 500, 'latencyMs.write.info.during.max': 500 },
+        'perSecond.ok': 1.5,
+        'perSecond.ok.max': 2,
+        'perSecond.info': 0.5,
+        'perSecond.info.max': 1,
+        'count.read.ok.before': 2,
+        'latencyMs.read.ok.before.p50': 5,
+        'latencyMs.read.ok.before.p99': 7,
+        'latencyMs.read.ok.before.max': 7,
+        'count.read.ok.after': 1,
+        'latencyMs.read.ok.after.p50': 10,
+        'latencyMs.read.ok.after.p99': 10,
+        'latencyMs.read.ok.after.max': 10,
+        'count.write.info.during': 1,
+        'latencyMs.write.info.during.p50': 500,
+        'latencyMs.write.info.during.p99': 500,
+        'latencyMs.write.info.during.max': 500,
       },
     })
   })

@@ -44,8 +44,11 @@ export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   }
   const { length } = ops
   const whole: Part<O> = {
-    ...{ key: undefined, ops, returns: returns.slice(0, returned) },
-    ...{ start: start.slice(0, length), end: end.slice(0, length) },
+    key: undefined,
+    ops,
+    returns: returns.slice(0, returned),
+    start: start.slice(0, length),
+    end: end.slice(0, length),
   }
   return { whole, group: group.slice(0, length), keys: [...numbers.keys()] }
 }
@@ -125,7 +128,9 @@ const selectOperations = <O>(
 ): Part<O> => {
   const own = Int32Array.from(numbers)
   return {
-    ...{ key, ops: numbers.map((number) => ops[number]!), returns: Int32Array.from(returns) },
+    key,
+    ops: numbers.map((number) => ops[number]!),
+    returns: Int32Array.from(returns),
     start: own.map((number) => start[number]!),
     end: own.map((number) => end[number]!),
   }

@@ -65,7 +65,9 @@ export const defineRules = <C extends Call>(
       const place = key === undefined ? '' : `key ${key}: `
       const reads = steps.filter(({ f }) => f === 'read')
       const reason = judge({
-        ...{ meter, reads, updates: steps.filter(({ f }) => f !== 'read') },
+        meter,
+        reads,
+        updates: steps.filter(({ f }) => f !== 'read'),
         precedes: (a, b, byMs = 0) => precedes(a.end, b, byMs),
         isOverdue: (since, read, graceMs) => precedes(Math.max(since.end, healed), read, graceMs),
         name: ({ f, process, start }) =>

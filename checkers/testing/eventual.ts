@@ -174,7 +174,8 @@ export const replicaHistories = (kind: 'set' | 'register'): fc.Arbitrary<History
           const f =
             pick < 2 ? 'read' : pick < 7 ? (isSet ? 'add' : 'write') : isSet ? 'remove' : 'cas'
           return {
-            ...{ node: `n${thread % 3}`, f },
+            node: `n${thread % 3}`,
+            f,
             value: f === 'read' ? null : f === 'cas' ? [9, value] : value,
           }
         },

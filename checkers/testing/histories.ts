@@ -140,7 +140,8 @@ export const randomHistories = <S>(subject: Subject<S>, most: number): fc.Arbitr
       const states = new Map<string, S>()
       if (begun !== undefined && model.ofKey !== undefined) states.set('x', begun[0])
       const events = play(steps, {
-        ...{ threads: 3, most },
+        threads: 3,
+        most,
         invoke: ({ key, call }) => ({ ...call, key: key === 0 ? 'y' : 'x' }),
         perform: (call) => {
           const result = perform(states.get(call.key) ?? initial, call)

@@ -158,7 +158,10 @@ const play = (of: Behaviour, steps: readonly Step[]): Replicated => {
     } else {
       const f = of.fs[kind % of.fs.length]!
       const made: Made = {
-        ...{ id, f, value, timestamp: [clock, id] },
+        id,
+        f,
+        value,
+        timestamp: [clock, id],
         observed: of.observes(mine.state as never, value),
       }
       deliver(replica, [made])

@@ -39,7 +39,9 @@ export const uniqueHistories = (
       const items: number[] = []
       let inserted = 0
       const events = play(steps, {
-        ...{ threads: 4, most, completes: unknown === 0 },
+        threads: 4,
+        most,
+        completes: unknown === 0,
         invoke: ({ inserts, pick }) =>
           inserts
             ? { f: insert, value: element(inserted++) }

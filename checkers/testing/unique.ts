@@ -38,7 +38,8 @@ export const uniqueHistories = (
       const values = new Map<string, number | null>()
       let installed = 0
       const events = play(steps, {
-        ...{ threads: 4, most },
+        threads: 4,
+        most,
         invoke: ({ f, key: drawn, expects, pick }) => {
           const key = drawn === 0 ? 'y' : 'x'
           if (f === 'read') return { f, key, value: null }

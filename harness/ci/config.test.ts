@@ -83,7 +83,10 @@ describe('a configuration', () => {
     const findings = join(import.meta.dirname, '../../corpus/findings')
     const config = { runs: [{ system: 'raft' }], findings: '.' }
     const cases = await makeCases({
-      ...{ source: 'c.json', config: readConfig('c.json', config), catalog, hasEngine: true },
+      source: 'c.json',
+      config: readConfig('c.json', config),
+      catalog,
+      hasEngine: true,
       resolvePath: () => findings,
       warn: () => {},
     })
@@ -102,7 +105,11 @@ describe('a configuration', () => {
     const findings = join(import.meta.dirname, '../../corpus/findings')
     const config = readConfig('c.json', { runs: [{ system: 'raft', plan: 'raft/RA3/plan.json' }] })
     const [one] = await makeCases({
-      ...{ source: 'c.json', config, catalog, hasEngine: false, warn: () => {} },
+      source: 'c.json',
+      config,
+      catalog,
+      hasEngine: false,
+      warn: () => {},
       resolvePath: (path) => join(findings, path),
     })
     expect(one).toMatchObject({

@@ -52,7 +52,9 @@ async function serve(
       `of Maelstrom's workloads, ${name} supports ${supported.join(', ') || 'none'}`,
     )
   const node = new ReferenceNode({
-    ...{ system, dataType: maelstromTypes[workload]!, folder: process.env.SCHISM_DATA },
+    system,
+    dataType: maelstromTypes[workload]!,
+    folder: process.env.SCHISM_DATA,
     options: parseOptions(system.options, plugInOptionsOf(args)),
     print: (message) => writeUnguarded(process.stdout, `${JSON.stringify(message)}\n`),
   })

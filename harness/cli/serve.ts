@@ -61,7 +61,10 @@ async function serveRuns(
   const board = queue !== undefined && (await (await loadDashboard()).openDashboard(queue, warn))
   const served = await serve({
     ...(board && { dashboard: board.answer }),
-    ...{ store, host, port, changes },
+    store,
+    host,
+    port,
+    changes,
     index: new RunIndex(store),
     budget: checkLimitsOf(args),
     failed: (error) => console.error(`schism: ${messageOf(error)}`),

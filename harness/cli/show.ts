@@ -48,7 +48,10 @@ async function show(
       folder,
       outcome: run === undefined ? 'damaged' : outcomeOf(verdict),
       missing,
-      ...{ run, verdict, numbers, report },
+      run,
+      verdict,
+      numbers,
+      report,
     })
   } else {
     const told = toldVerdict(stored, missing)

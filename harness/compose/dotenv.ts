@@ -76,9 +76,17 @@ const doubleQuoted = /^"((?:[^"\\]|\\[\s\S])*)"/
 const singleQuoted = /^'((?:[^'\\]|\\[\s\S])*)'/
 
 const escapes: Readonly<Record<string, string>> = {
-  ...{ a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' },
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
   // An escaped dollar begins no variable.
-  ...{ '"': '"', '\\': '\\', $: '$$' },
+  '"': '"',
+  '\\': '\\',
+  $: '$$',
 }
 
 const unescaped = (text: string): string =>

@@ -8,7 +8,10 @@ type Operation = readonly [f: 'r' | 'w', key: number, value: number | null]
 
 const run = async (options: Partial<Parameters<typeof transactionHabits>[0]>, count = 2000) => {
   const habits = transactionHabits({
-    ...{ keys: 4, 'key-choice': 'exponential', 'txn-length': 4, 'writes-per-key': 20 },
+    keys: 4,
+    'key-choice': 'exponential',
+    'txn-length': 4,
+    'writes-per-key': 20,
     ...options,
   })
   const history: History<TransactionCall<Operation>> = await simulate({

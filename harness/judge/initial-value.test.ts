@@ -15,7 +15,10 @@ const opening = (...events: readonly Event[]): unknown =>
     History.from(
       events.map(
         ([type, process, f, value, key]): EventInput => ({
-          ...{ type, process, f, value },
+          type,
+          process,
+          f,
+          value,
           ...(key === undefined ? {} : { key }),
         }),
       ),

@@ -75,20 +75,16 @@ const load = (path: string, text: string): Promise<Exports> =>
 /** What each kind of plug-in must have, with the types. */
 const members = {
   system: {
-    ...{
-      summary: 'string',
-      image: 'object',
-      version: 'string',
-      sizes: 'object',
-      options: 'object',
-    },
-    ...{
-      members: 'function',
-      spec: 'function',
-      ready: 'function',
-      clients: 'object',
-      claims: 'function',
-    },
+    summary: 'string',
+    image: 'object',
+    version: 'string',
+    sizes: 'object',
+    options: 'object',
+    members: 'function',
+    spec: 'function',
+    ready: 'function',
+    clients: 'object',
+    claims: 'function',
   },
   workload: {
     summary: 'string',

@@ -66,13 +66,17 @@ test('tries other seeds for a race before it spends its runs on large candidates
 
 test('makes a replica lag on purpose if a stale read came from a busy run', async () => {
   const calls = Array.from({ length: 200 }, (_, nth) => ({
-    ...{ at: nth / 100, thread: nth % 10, key: 0 },
+    at: nth / 100,
+    thread: nth % 10,
+    key: 0,
     ...(nth % 2 === 0 ? { f: 'write', value: nth } : { f: 'read', value: null }),
   }))
   const machine = { abilities: [], disturbance: chooseDisturbance(planned) }
   const toViolation = (run: RunRecord, ops: readonly number[]) =>
     ({
-      ...{ run, executed: [], anomaly: { ops } },
+      run,
+      executed: [],
+      anomaly: { ops },
       calls: run.schedule.calls!.map((call, index) => ({ ...call, index })),
     }) as unknown as Violation
   // n2 leads, so only n3 can miss a write at n1.

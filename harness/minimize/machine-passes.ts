@@ -178,7 +178,8 @@ const chaseWrite: Step = (found) => {
       { ...read, thread, at: 0 },
       { ...write, at },
       ...Array.from({ length: polls }, (_, nth) => ({
-        ...{ ...read, thread },
+        ...read,
+        thread,
         at: round(at + (WRITE_S * (nth + 1)) / polls),
       })),
     ])

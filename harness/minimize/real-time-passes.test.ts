@@ -9,12 +9,20 @@ import type { Violation } from './violation.ts'
 
 const catalog = await loadCatalog()
 const kill = (name: string, nth: number) => ({
-  ...{ name, at: 2 * nth, for: 1, fault: 'kill' },
+  name,
+  at: 2 * nth,
+  for: 1,
+  fault: 'kill',
   plan: { targets: ['n1'] },
 })
 const run = planRun(
   {
-    ...{ system: 'etcd', faults: [], options: {}, seed: 1, timeLimitS: 16, concurrency: 12 },
+    system: 'etcd',
+    faults: [],
+    options: {},
+    seed: 1,
+    timeLimitS: 16,
+    concurrency: 12,
     schedule: { episodes: ['first', 'second', 'third', 'fourth', 'fifth'].map(kill) },
   },
   catalog,

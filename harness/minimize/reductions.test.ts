@@ -127,12 +127,25 @@ describe('time', () => {
     const waiting = { when, for: 2, fault: 'kill', plan: { targets: 'primary' } }
     const evidence = { held: true, summary: '' }
     const executed: ExecutedSchedule = {
-      ...{ version: 1, run: '', system: 'raft', seed: 1, timeLimitS: 9 },
+      version: 1,
+      run: '',
+      system: 'raft',
+      seed: 1,
+      timeLimitS: 9,
       executed: [
         {
-          ...{ episode: 0, fault: 'kill', planned: waiting, at: 1.5, for: 2, done: null },
-          ...{ plan: { targets: ['n3'] }, targets: ['n3'], evidence, healEvidence: evidence },
-          ...{ installMs: 0, healMs: 0 },
+          episode: 0,
+          fault: 'kill',
+          planned: waiting,
+          at: 1.5,
+          for: 2,
+          done: null,
+          plan: { targets: ['n3'] },
+          targets: ['n3'],
+          evidence,
+          healEvidence: evidence,
+          installMs: 0,
+          healMs: 0,
         },
       ],
     }

@@ -78,7 +78,10 @@ test('faults count too: few operations with many faults are not small', async ()
   ] as const
   let nth = 0
   const { smallest } = await minimizeSeveralRuns(found, {
-    ...{ now: () => nth, limitMs: 3, progress: () => nth++, findNext: following() },
+    now: () => nth,
+    limitMs: 3,
+    progress: () => nth++,
+    findNext: following(),
     shrink: (trial) => {
       const [operations, faults] = sizes[nth - 1]!
       return cut(trial, operations, faults)
@@ -90,7 +93,9 @@ test('faults count too: few operations with many faults are not small', async ()
 
 test('if there is no other run, the first one gets the remaining time', async () => {
   const { first, smallest } = await minimizeSeveralRuns(found, {
-    ...{ now: () => 0, limitMs: 2, progress: () => {} },
+    now: () => 0,
+    limitMs: 2,
+    progress: () => {},
     shrink: (large, until) => cut(large, until === 2 ? 20 : 40),
     findNext: async () => undefined,
   })

@@ -46,8 +46,11 @@ export const checkAddress = (address: string): void => {
 export const connect = async (address: string): Promise<Redis> => {
   checkAddress(address)
   const redis = new Redis(address, {
-    ...{ lazyConnect: true, enableOfflineQueue: false, maxRetriesPerRequest: 0 },
-    ...{ connectTimeout: HANDSHAKE_MS, socketTimeout: 60_000 },
+    lazyConnect: true,
+    enableOfflineQueue: false,
+    maxRetriesPerRequest: 0,
+    connectTimeout: HANDSHAKE_MS,
+    socketTimeout: 60_000,
     retryStrategy: () => RECONNECT_MS,
   })
   let isOpen = false

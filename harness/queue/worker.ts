@@ -170,7 +170,12 @@ export class QueueWorker {
     const refused = [...this.refused].map(([session, { says }]) => [session, says] as const)
     const joined = [...this.joined.keys()].map((session) => [session, JOINED] as const)
     return {
-      ...{ id, name, runs, capacity, abilities, schism: identifyBuild() },
+      id,
+      name,
+      runs,
+      capacity,
+      abilities,
+      schism: identifyBuild(),
       running: [...this.running].map(describeJob),
       clockMs: monotonicMs(),
       sessions: Object.fromEntries([...refused, ...joined]),
@@ -252,8 +257,11 @@ export class QueueWorker {
         },
         {
           ...waitingConnection(address),
-          ...{ concurrency: capacity[cluster]!, maxStalledCount: MOST_DEATHS },
-          ...{ lockDuration: LOCK_MS, lockRenewTime: LOCK_MS / 3, stalledInterval: LOCK_MS / 4 },
+          concurrency: capacity[cluster]!,
+          maxStalledCount: MOST_DEATHS,
+          lockDuration: LOCK_MS,
+          lockRenewTime: LOCK_MS / 3,
+          stalledInterval: LOCK_MS / 4,
           runRetryDelay: 500,
         },
         // `work` reports a lost connection, and the coordinator repeats a lost job.

@@ -196,7 +196,9 @@ describe('planned faults', () => {
     async (placement, expected) => {
       const plan = { shape: 'clients', targets: ['n3'] }
       const { history } = await judge({
-        ...{ workload: 'election', placement, changes: { primaries: async () => [] } },
+        workload: 'election',
+        placement,
+        changes: { primaries: async () => [] },
         schedule: { episodes: [{ at: 1, for: 1, fault: 'partition', plan }] },
       })
       const warnings = findObservations(history, 'warning').map(({ message }) => message)

@@ -56,7 +56,9 @@ test('times start with the clients, not with the start of the cluster', async ()
   const events: HistoryEvent[] = []
   let zero = -70e9
   const testRun = new TestRun({
-    ...{ run, catalog, signal },
+    run,
+    catalog,
+    signal,
     environment: {
       ...simulation,
       clock: {
@@ -70,7 +72,9 @@ test('times start with the clients, not with the start of the cluster', async ()
       },
     },
     log: { append: (event) => events.push(event), flush: () => {}, close: () => {} },
-    ...{ onReady: () => {}, onEvent: () => {}, printLine: () => {} },
+    onReady: () => {},
+    onEvent: () => {},
+    printLine: () => {},
   })
   await drive(testRun.execute())
   await drive(testRun.removeCluster())

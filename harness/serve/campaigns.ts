@@ -29,7 +29,10 @@ const showCampaign = (record: CampaignRecord): ShownCampaign => {
   const { traits, situations, findings, ...rest } = record
   const isRunning = isLive(record)
   return {
-    ...{ ...rest, isRunning, runs: countRuns(record), situations: situations.length },
+    ...rest,
+    isRunning,
+    runs: countRuns(record),
+    situations: situations.length,
     ...(!isRunning && { trying: [], workers: [] }),
     favoured: Object.entries(traits)
       .filter(([, { runs, gain }]) => runs >= FEWEST_RUNS && gain > 0)

@@ -41,7 +41,12 @@ export class ProgressCounter {
     const second = Math.floor(atS)
     const first = Math.max(0, second - SECONDS + 1)
     return {
-      ...{ atS, phase, open, healed, leaders, warnings },
+      atS,
+      phase,
+      open,
+      healed,
+      leaders,
+      warnings,
       kinds: [...this.kinds.values()],
       /** ok operations in each of the last seconds, the present one last. */
       okPerSecond: Array.from(

@@ -4,7 +4,11 @@ import { tablePage } from './query.ts'
 
 const rowOf = (id: string, p99Ms: number | undefined): RunRow =>
   ({
-    ...{ id, outcome: 'valid', system: 'raft', workload: 'set', faults: [] },
+    id,
+    outcome: 'valid',
+    system: 'raft',
+    workload: 'set',
+    faults: [],
     ...(p99Ms === undefined ? {} : { counts: { p99Ms } }),
   }) as unknown as RunRow
 

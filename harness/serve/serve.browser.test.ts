@@ -60,7 +60,10 @@ beforeAll(async () => {
       at: `2026-02-0${day}T00:00:00.000Z`,
     })
   served = await serve({
-    ...{ store, host: '127.0.0.1', port: 0, changes: 'allowed' },
+    store,
+    host: '127.0.0.1',
+    port: 0,
+    changes: 'allowed',
     index: new RunIndex(store),
     budget: { timeoutMs: 60_000, memoryBytes: 1e9 },
     failed: (error) => {

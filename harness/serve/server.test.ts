@@ -57,7 +57,10 @@ const keep = (id: string, of: keyof typeof samples, has: 'verdict' | 'no verdict
 const served: Served[] = []
 const start = async (change: Partial<ServeOptions> = {}): Promise<Served> => {
   const one = await serve({
-    ...{ store, host: '127.0.0.1', port: 0, changes: 'refused' },
+    store,
+    host: '127.0.0.1',
+    port: 0,
+    changes: 'refused',
     index: new RunIndex(store),
     budget: { timeoutMs: 60_000, memoryBytes: 1e9 },
     failed: (error) => {

@@ -41,7 +41,10 @@ export const perform = async ({ file, text }: Step, at: string): Promise<string>
     'bash',
     ['-c', `${text}\ncode=$?\npwd >&3\nexit $code`],
     {
-      ...{ cwd: at, reject: false, all: true, env: { NO_COLOR: '1' } },
+      cwd: at,
+      reject: false,
+      all: true,
+      env: { NO_COLOR: '1' },
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     },
   )

@@ -66,7 +66,9 @@ export const startQueue = async () => {
       }),
     )
   return {
-    ...{ address, ask, stopWorkers },
+    address,
+    ask,
+    stopWorkers,
     startWorker: async (name: string, place: Place, ...args: readonly string[]) => {
       const worker = startSchism(['worker', '--queue', address, '--name', name, ...args], place)
       workers.push(worker)

@@ -86,7 +86,10 @@ describe('the guide for a system of one’s own', () => {
     // Without the variable, the kill would lose what was acknowledged.
     const { PATH, HOME } = process.env
     const again = await execa('bash', ['-c', command], {
-      ...{ cwd: folder, reject: false, extendEnv: false, env: { PATH, HOME, NO_COLOR: '1' } },
+      cwd: folder,
+      reject: false,
+      extendEnv: false,
+      env: { PATH, HOME, NO_COLOR: '1' },
     })
     expect(again.stdout, again.stderr).toMatch(/^VALID /)
   })

@@ -30,7 +30,9 @@ export const hostsSystem = (given: HostsSystem, catalog: Catalog) => {
   const { protocol, argument, describeSystem } = chooseClient(given, catalog)
   const nodes = parseHosts(given.hosts, protocol.port)
   const targetOf = (context: ClientContext): Target => ({
-    ...{ ...context, argument, command: [] },
+    ...context,
+    argument,
+    command: [],
     environment: process.env as Target['environment'],
     namespace: (context.cluster as RunningCluster).facts.namespace!,
   })
@@ -133,7 +135,10 @@ const parseHosts = (
   })
   const nodes = parsed.map(({ name, host, port }) => ({
     name: name ?? (parsed.filter((one) => one.host === host).length > 1 ? `${host}:${port}` : host),
-    ...{ role: 'server', serves: true, address: host, endpoint: () => ({ host, port }) },
+    role: 'server',
+    serves: true,
+    address: host,
+    endpoint: () => ({ host, port }),
   }))
   const twice = nodes.find(({ name }, nth) => nodes.findIndex((one) => one.name === name) < nth)
   if (twice !== undefined) throw new UsageError(`--hosts: ${twice.name} is there twice`)

@@ -100,7 +100,9 @@ export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
   )
   const file = basename(argv.findLast(isFile) ?? argv[0]!)
   return {
-    ...{ name: given.name ?? file.replaceAll(/[^\w.-]/g, '-'), system, cluster },
+    name: given.name ?? file.replaceAll(/[^\w.-]/g, '-'),
+    system,
+    cluster,
     catalog: { ...catalog, faults, workloads: new Map([[given.workload, workload]]) },
   }
 }

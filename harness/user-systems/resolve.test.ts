@@ -132,7 +132,9 @@ describe('services of a compose file', () => {
     ]
     process.env.SCHISM_TAG = "it's 2"
     const { spec, catalog } = await resolved({
-      ...{ compose, services: ['a'], client: 'http' },
+      compose,
+      services: ['a'],
+      client: 'http',
     })
     delete process.env.SCHISM_TAG
     const request = { ...spec, faults: [], seed: 1, options: {} }

@@ -73,7 +73,10 @@ export const ensureDisk = async (
     const common = { Labels: { ...labelsOfRun(runId) }, NetworkDisabled: true }
     await attempt(`make a disk of ${image.name}`, async () => {
       const maker = await engine.createContainer({
-        ...{ ...common, Image: machine.id, Cmd: ['sh', '-c', script], Env: variables },
+        ...common,
+        Image: machine.id,
+        Cmd: ['sh', '-c', script],
+        Env: variables,
         HostConfig: {
           // The engine's init program would become a part of the machine's disk.
           Init: false,

@@ -37,7 +37,8 @@ export const encodeJob = (whole: RunRecord, disturbance: Disturbance): Buffer =>
   const { system: _, ...schedule } = whole.schedule
   const run = {
     ...Object.fromEntries(EXECUTED_FIELDS.map((name) => [name, whole[name]])),
-    ...{ schedule, claim: { model: findJudgedPromise(whole.claim) } },
+    schedule,
+    claim: { model: findJudgedPromise(whole.claim) },
   }
   const bytes = Buffer.from(JSON.stringify({ run, disturbance }, sortKeys))
   return Buffer.concat([new Uint8Array(Int32Array.of(bytes.length).buffer), bytes])

@@ -41,7 +41,9 @@ const replayUnderSignals = async (finding: string): Promise<string> => {
   for (const entry of readdirSync(machineCache()))
     if (/^(booted|snapshot)-/.test(entry)) rmSync(join(machineCache(), entry), { recursive: true })
   const replaying = execa('node_modules/.bin/schism', ['replay', finding], {
-    ...{ cwd: folder, reject: false, env: { NO_COLOR: '1' } },
+    cwd: folder,
+    reject: false,
+    env: { NO_COLOR: '1' },
   })
   const signalled = new Set<string>()
   while (replaying.exitCode === null && replaying.signalCode === null) {

@@ -108,7 +108,13 @@ const describeCluster = async (engine: Engine, request: SnapshotRequest) => {
   const options = keepServerOptions(request, all)
   const { specs, files } = await carrySpecs({ ...request, options }, all)
   const setup: Setup = {
-    ...{ systemName, nodes, options, version, abilities, specs, helpers },
+    systemName,
+    nodes,
+    options,
+    version,
+    abilities,
+    specs,
+    helpers,
     members: system.members(nodes),
     network: system.network?.(all),
     imageOfMember: Object.fromEntries(all.map((one) => [one.name, numberOf(prepared.of(one))])),

@@ -104,10 +104,24 @@ test('the numbers of a run are what a count of its history gives', () => {
 })
 
 const row = (change: Partial<RunRow>): RunRow => ({
-  ...{ id: 'r1', startedAt: '2026-01-01T00:00:00.000Z', system: 'etcd', systemVersion: '3' },
-  ...{ workload: 'register', faults: ['kill', 'pause'], options: { reads: 'fast' } },
-  ...{ cluster: 'containers', nodes: 5, seed: 1, timeLimitS: 60, rate: 200, concurrency: 10 },
-  ...{ schism: '1', promised: 'linearizable', outcome: 'valid', says: '', anomalies: [] },
+  id: 'r1',
+  startedAt: '2026-01-01T00:00:00.000Z',
+  system: 'etcd',
+  systemVersion: '3',
+  workload: 'register',
+  faults: ['kill', 'pause'],
+  options: { reads: 'fast' },
+  cluster: 'containers',
+  nodes: 5,
+  seed: 1,
+  timeLimitS: 60,
+  rate: 200,
+  concurrency: 10,
+  schism: '1',
+  promised: 'linearizable',
+  outcome: 'valid',
+  says: '',
+  anomalies: [],
   ...change,
 })
 

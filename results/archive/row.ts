@@ -56,9 +56,20 @@ export type RunRow = z.infer<typeof runRow>
 
 /** What a row needs of a plan; the rest may be of another version. */
 const planPart = runRecord.pick({
-  ...{ startedAt: true, system: true, systemVersion: true, workload: true, faults: true },
-  ...{ template: true, nodes: true, seed: true, timeLimitS: true, rate: true, concurrency: true },
-  ...{ options: true, claim: true, environment: true },
+  startedAt: true,
+  system: true,
+  systemVersion: true,
+  workload: true,
+  faults: true,
+  template: true,
+  nodes: true,
+  seed: true,
+  timeLimitS: true,
+  rate: true,
+  concurrency: true,
+  options: true,
+  claim: true,
+  environment: true,
 })
 
 const verdictPart = z.object({
@@ -131,7 +142,9 @@ const countsOf = (
   const { okPerSecond, ...named } = Object.fromEntries(numbers)
   const [p50Ms, p99Ms, maxMs] = ['p50', 'p99', 'max'].map((name) => named[`latencyMs.${name}`])
   return {
-    ...{ ok: sum('ok'), fail: sum('fail'), info: sum('info') },
+    ok: sum('ok'),
+    fail: sum('fail'),
+    info: sum('info'),
     ...defined({ okPerSecond, p50Ms, p99Ms, maxMs }),
   }
 }
@@ -139,8 +152,19 @@ const countsOf = (
 const damaged = (folder: string, says: string): RunRow => ({
   id: basename(folder),
   startedAt: statSync(folder, { throwIfNoEntry: false })?.mtime.toISOString() ?? '',
-  ...{ system: '', systemVersion: '', workload: '', faults: [], options: {}, cluster: '' },
-  ...{ nodes: 0, seed: 0, timeLimitS: 0, rate: 0, concurrency: 0, schism: '', promised: '' },
+  system: '',
+  systemVersion: '',
+  workload: '',
+  faults: [],
+  options: {},
+  cluster: '',
+  nodes: 0,
+  seed: 0,
+  timeLimitS: 0,
+  rate: 0,
+  concurrency: 0,
+  schism: '',
+  promised: '',
   outcome: 'damaged',
   says: line(says, SAYS_MAX),
   anomalies: [],

@@ -48,7 +48,9 @@ describe("elle-cli's JSON", () => {
 
   test('is read in pieces that end anywhere', () => {
     const many = Array.from({ length: 20_000 }, (_, at) => ({
-      ...{ type: at % 2 === 0 ? 'invoke' : 'ok', process: at >> 1, f: 'add' },
+      type: at % 2 === 0 ? 'invoke' : 'ok',
+      process: at >> 1,
+      f: 'add',
       value: `${'é'.repeat(200)}]}"${at}`,
     }))
     const { history } = read(JSON.stringify(many))

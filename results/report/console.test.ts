@@ -261,9 +261,14 @@ test('a proof has what nodes printed meanwhile, if that is little', () => {
   const printing = (lines: number) =>
     report(set, {}, [
       {
-        ...{ node: 'r1', total: lines, unreadBytes: 0 },
+        node: 'r1',
+        total: lines,
+        unreadBytes: 0,
         lines: Array.from({ length: lines }, (_, number) => ({
-          ...{ node: 'r1', number, at: at + 1, text: 'leads in term 7' },
+          node: 'r1',
+          number,
+          at: at + 1,
+          text: 'leads in term 7',
         })),
       },
     ])

@@ -36,7 +36,11 @@ export const drawing = (found: Proof, contradicting?: number) => {
       const { index, fromNs, toNs, key, outcome, process } = operation
       const label = labelOf(operation, found, contradicting)
       return {
-        ...{ index, fromNs, toNs, outcome, contradicts: index === contradicting },
+        index,
+        fromNs,
+        toNs,
+        outcome,
+        contradicts: index === contradicting,
         /** Index into `lanes`. */
         lane: processes.indexOf(process),
         from: place(fromNs),

@@ -48,8 +48,13 @@ export const groupErrors = (history: History): readonly ErrorGroup[] => {
       if (group.error !== example) group.error = pattern
     } else if (groups.size < GROUPS_MAX)
       groups.set(id, {
-        ...{ f: line(history.fs[f[position]!]!, 60), outcome, error: example, example },
-        ...{ count: 1, first: place, last: place },
+        f: line(history.fs[f[position]!]!, 60),
+        outcome,
+        error: example,
+        example,
+        count: 1,
+        first: place,
+        last: place,
       })
   }
   return [...groups.values()].sort((a, b) => b.count - a.count)

@@ -10,7 +10,13 @@ const verdictOf = (
   checkers: VerdictRecord['checkers'],
   lost: readonly number[] = [],
 ): VerdictRecord => ({
-  ...{ version: 1, input: 'x', valid: true, outcome: 'valid', reasons: [], notes: [], checkers },
+  version: 1,
+  input: 'x',
+  valid: true,
+  outcome: 'valid',
+  reasons: [],
+  notes: [],
+  checkers,
   anomalies:
     lost.length === 0 ? [] : [{ checker: 'c', type: 'lost', summary: '', ops: [], elements: lost }],
 })

@@ -98,7 +98,8 @@ const rowOf = ({ columns: { time, index } }: History, element: Element) => {
   // `op` is the `index` of the add's invocation.
   const op = add === NEVER ? undefined : index[add]!
   return {
-    ...{ element: line(name, 80), fate },
+    element: line(name, 80),
+    fate,
     ...defined({ op, addedS, acknowledgedS, firstSeenS, lastSeenS }),
   }
 }
@@ -170,8 +171,15 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
     const element = primitive(value)
     const id = `${key[position]} ${typeof element} ${element}`
     const draft = drafts.get(id) ?? {
-      ...{ key: key[position]!, element, add: NEVER, acked: NEVER, firstSeen: NEVER },
-      ...{ lastSeen: NEVER, hasFailed: false, isRemoved: false, lastReads: 0 },
+      key: key[position]!,
+      element,
+      add: NEVER,
+      acked: NEVER,
+      firstSeen: NEVER,
+      lastSeen: NEVER,
+      hasFailed: false,
+      isRemoved: false,
+      lastReads: 0,
     }
     drafts.set(id, draft)
     return draft

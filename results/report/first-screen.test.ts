@@ -77,7 +77,10 @@ test('a run whose image does not build says why, and that alone: nothing in it w
   const change = { ...concludeWith('build-failed', why), checkers }
   const history = History.from([
     {
-      ...{ type: 'info', process: 'nemesis', f: 'observe', time: 5e9 },
+      type: 'info',
+      process: 'nemesis',
+      f: 'observe',
+      time: 5e9,
       value: { kind: 'warning', message: why },
     },
   ])
@@ -119,17 +122,21 @@ describe('the standing among the levels of consistency', () => {
   test('of a violation that was placed has both sides', () => {
     const placement = { strongest: 'sequential', weakestBroken: 'linearizable', anomalies: [] }
     expect(standing({ ...violation('linearizable', 'stale-read'), placement })).toEqual({
-      ...{ kept: 'sequential', broken: 'linearizable' },
+      kept: 'sequential',
+      broken: 'linearizable',
     })
     const none = { ...placement, strongest: 'none', undecided: 'causal' }
     expect(standing({ ...violation('linearizable', 'stale-read'), placement: none })).toEqual({
-      ...{ kept: 'no level', broken: 'linearizable', open: 'not decided: causal' },
+      kept: 'no level',
+      broken: 'linearizable',
+      open: 'not decided: causal',
     })
   })
 
   test('of a violation that was not placed claims nothing about weaker levels', () => {
     expect(standing(violation('linearizable', 'stale-read'))).toEqual({
-      ...{ broken: 'linearizable', open: 'weaker levels were not judged' },
+      broken: 'linearizable',
+      open: 'weaker levels were not judged',
     })
   })
 
@@ -146,7 +153,8 @@ describe('the standing among the levels of consistency', () => {
     const checkers = (valid: boolean | 'unknown') => ({ 'list-append': { valid, stats } })
     expect(standing({ ...violation('list-append', 'G2-item'), checkers: checkers(false) })).toEqual(
       {
-        ...{ kept: 'snapshot-isolation', broken: 'repeatable-read' },
+        kept: 'snapshot-isolation',
+        broken: 'repeatable-read',
       },
     )
     expect(standing({ checkers: checkers('unknown') })).toEqual({})

@@ -27,7 +27,9 @@ describe('the time of a line', () => {
 
   test('is absent where there is none', () => {
     expect(excerpt('  at main.go:12\n').lines[0]).toEqual({
-      ...{ node: 'n1', number: 1, text: '  at main.go:12' },
+      node: 'n1',
+      number: 1,
+      text: '  at main.go:12',
     })
   })
 })

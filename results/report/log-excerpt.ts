@@ -58,7 +58,9 @@ export const logExcerpt = (
     const at = times[place]
     const printed = all[place]!.replace(DOCKER_TIME, '').replace(SIMULATED_TIME, '')
     return {
-      ...{ node, number: place + 1, text: line(printed, WIDTH_MAX) },
+      node,
+      number: place + 1,
+      text: line(printed, WIDTH_MAX),
       ...(at === undefined ? {} : { at }),
       ...(TROUBLE.test(printed.slice(0, WIDTH_MAX)) ? { trouble: true } : {}),
     }

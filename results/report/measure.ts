@@ -48,7 +48,8 @@ export const measure = (history: History) => {
   }
   const kinds = tallies
     .map(({ latencies, ...counts }, id) => ({
-      ...{ f: history.fs[id]!, ...counts },
+      f: history.fs[id]!,
+      ...counts,
       /** Of the ok operations, in ms; undefined without any, or without times. */
       latency: timed && latencies.length > 0 ? quantiles(latencies) : undefined,
     }))

@@ -4,15 +4,13 @@ import type { VerdictRecord } from '../run.ts'
 import { convergence } from './node-series.ts'
 
 const verdict: VerdictRecord = {
-  ...{
-    version: 1,
-    input: 'x',
-    valid: true,
-    outcome: 'valid',
-    anomalies: [],
-    reasons: [],
-    notes: [],
-  },
+  version: 1,
+  input: 'x',
+  valid: true,
+  outcome: 'valid',
+  anomalies: [],
+  reasons: [],
+  notes: [],
   checkers: { eventual: { valid: true, stats: { convergenceMs: 250 } } },
 }
 

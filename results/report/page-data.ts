@@ -117,7 +117,9 @@ const timelineData = (history: History, { run, verdict, ...findings }: Findings)
     skipped: skipped.slice(0, FAULTS_MAX),
     leaders: leaders.slice(0, SIGHTINGS_MAX),
     leaderChanges: leaderChanges.slice(0, FAULTS_MAX),
-    ...{ phases, operations, endNs },
+    phases,
+    operations,
+    endNs,
     /** When clients started: a cluster may take minutes to come up. A difference that nobody would see is left out. */
     startNs: startNs < endNs / 100 ? 0 : startNs,
     nodes: [...new Set([...members, ...others.toSorted()])].slice(0, NODES_MAX),

@@ -24,8 +24,14 @@ const proofsOf = (
   pageProofs(
     history,
     {
-      ...{ version: 1, input: 'x', valid: false, outcome: 'violation', checkers: {} },
-      ...{ reasons: [], notes: [], ...change },
+      version: 1,
+      input: 'x',
+      valid: false,
+      outcome: 'violation',
+      checkers: {},
+      reasons: [],
+      notes: [],
+      ...change,
       anomalies: [{ checker: 'c', type: 't', summary: 's', ops: [], ...anomaly }],
     },
     readRunEvents(history),

@@ -72,7 +72,9 @@ const pageProof = (
       total > operations.length
         ? `${operations.length} of ${count(total)} operations are shown`
         : '',
-    ...{ operations, digits, graph: cycle },
+    operations,
+    digits,
+    graph: cycle,
     /** In the deterministic machine: for each operation, the command that stops the machine at its invocation. */
     stopCommands: replayCommand
       ? operations.map(({ index }) => `${replayCommand} --stop-at event:${index}`)

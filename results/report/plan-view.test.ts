@@ -13,7 +13,11 @@ test('every way to begin and to end an episode is told in words', () => {
       { when: { after: { ok: 1000 }, plus: 2 }, for: 1, fault: 'kill', plan: 'one' },
       { when: { on: 'leader-change', nth: 2, within: 30 }, for: 1, fault: 'kill', plan: 'one' },
       {
-        ...{ name: 'late', for: 1, fault: 'pause', plan: 'all', at: 9 },
+        name: 'late',
+        for: 1,
+        fault: 'pause',
+        plan: 'all',
+        at: 9,
         until: { on: 'log', pattern: 'elected|became', node: 'n1' },
       },
       { when: { on: 'healed', episode: 'late' }, for: 1, fault: 'kill', plan: 'one' },

@@ -34,8 +34,14 @@ const phase = { kind: 'phase', phase: 'main' }
 const told = (history: History, ops = indexesOf(history)): readonly string[] => {
   const anomaly = { checker: 'set', type: 'lost', summary: '7 is lost', ops }
   const verdict: VerdictRecord = {
-    ...{ version: 1, input: 'x', valid: false, outcome: 'violation', checkers: {} },
-    ...{ reasons: [], notes: [], anomalies: [anomaly] },
+    version: 1,
+    input: 'x',
+    valid: false,
+    outcome: 'violation',
+    checkers: {},
+    reasons: [],
+    notes: [],
+    anomalies: [anomaly],
   }
   const { heading, texts } = pageProofs(history, verdict, readRunEvents(history)).proofs[0]!.context
   return [

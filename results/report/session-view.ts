@@ -39,7 +39,8 @@ const sessionView = (history: History, process: number, inProof: readonly number
   const shown = around.filter(isNear)
   return {
     /** The `index` of the operations that belong to the proof. */
-    ...{ process, inProof },
+    process,
+    inProof,
     /** How many operations between those shown were left out. */
     omitted: around.length - shown.length,
     operations: shown.map((position) => operationView(history.operation(position), WIDTH)),

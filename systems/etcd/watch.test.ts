@@ -14,7 +14,8 @@ const header = (revision: number) => ({ header: { revision: String(revision) } }
 const event = (revision: number, name: string, value?: number) => ({
   ...(value === undefined ? { type: 'DELETE' } : {}),
   kv: {
-    ...{ key: encode(`watch/${name}`), mod_revision: String(revision) },
+    key: encode(`watch/${name}`),
+    mod_revision: String(revision),
     ...(value === undefined ? {} : { value: encode(String(value)) }),
   },
 })
@@ -53,7 +54,9 @@ describe('a watch of etcd', () => {
       header(9),
     )
     expect(await client.invoke(open(null), never)).toEqual({
-      ...{ start: 7, from: 7, forMs: 50 },
+      start: 7,
+      from: 7,
+      forMs: 50,
       notices: [
         [
           7,

@@ -28,12 +28,10 @@ const play = (
 ) =>
   playRun({
     ...drawRun(targetsOf(system, 2)(options, { workload }), 1),
-    ...{
-      rate: 100,
-      concurrency: workload === 'sessions' ? 3 : 10,
-      placement: 'spread',
-      schedule: { episodes },
-    },
+    rate: 100,
+    concurrency: workload === 'sessions' ? 3 : 10,
+    placement: 'spread',
+    schedule: { episodes },
   })
 
 test('a release wakes the whole herd, or only the next client in the queue', async () => {

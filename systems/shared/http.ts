@@ -37,7 +37,9 @@ export class HttpConnection {
     readonly headers: Dispatcher.ResponseData['headers']
   }> {
     const { statusCode, body, headers } = await this.http.request({
-      ...{ method, path, signal },
+      method,
+      path,
+      signal,
       ...(content === undefined
         ? {}
         : { headers: { 'content-type': 'application/json' }, body: JSON.stringify(content) }),

@@ -17,7 +17,11 @@ const topologies: Readonly<Record<string, Topology>> = {
     return higher === lower + side || (higher === lower + 1 && higher % side !== 0)
   },
   total: () => true,
-  ...{ line: tree(1), tree: tree(2), tree2: tree(2), tree3: tree(3), tree4: tree(4) },
+  line: tree(1),
+  tree: tree(2),
+  tree2: tree(2),
+  tree3: tree(3),
+  tree4: tree(4),
 }
 
 export default {

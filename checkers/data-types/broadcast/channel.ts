@@ -107,7 +107,9 @@ const addRead = (channel: Channel, start: number, end: number): void => {
   const messages = Int32Array.from(readList(history, end), (one) => channel.number(one))
   const at = history.columns.key[start]!
   channel.reads.push({
-    ...{ start, end, messages },
+    start,
+    end,
+    messages,
     key: at === NONE ? history.keys.length : at,
     site: nameReplica(history, start),
   })

@@ -34,8 +34,11 @@ export const counterWith = (options: CounterOptions): Checker =>
     const bounds = new Bounds(history, initial, (start) => final?.has(start) ?? true, meter)
     const { low, high, reads } = bounds
     const stats = {
-      ...{ adds: bounds.adds, acknowledged: bounds.acknowledged, reads },
-      ...{ tooLow: low.length, tooHigh: high.length },
+      adds: bounds.adds,
+      acknowledged: bounds.acknowledged,
+      reads,
+      tooLow: low.length,
+      tooHigh: high.length,
     }
     return makeVerdict(
       [

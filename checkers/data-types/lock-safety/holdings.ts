@@ -99,7 +99,12 @@ class Holders {
     const dealings = this.dealings(start, owner)
     const until = this.leaseMs === undefined ? op.until : time[start]! + this.leaseMs * 1e6
     const holding: Holding = {
-      ...{ key: key[start]!, owner, process: process[start]!, start, from, token },
+      key: key[start]!,
+      owner,
+      process: process[start]!,
+      start,
+      from,
+      token,
       until: binarySearch(0, time.length, (position) => time[position]! >= until),
       released: dealings.releases.findLast(([, end]) => end < start)?.[0] ?? NONE,
     }

@@ -132,7 +132,11 @@ describe('a lock is not safe when', () => {
 
   test('the token falls from one lease to the next', () => {
     const at = (ms: number, type: EventInput['type'], value: unknown): EventInput => ({
-      ...{ time: ms * 1e6, process: 0, type, f: 'acquire', value },
+      time: ms * 1e6,
+      process: 0,
+      type,
+      f: 'acquire',
+      value,
     })
     const events = [at(0, 'invoke', null), at(1, 'ok', 5), at(20, 'invoke', null), at(21, 'ok', 4)]
     const verdict = lockSafetyWith({ leaseMs: 10 })(History.from(events), unlimited)
@@ -161,7 +165,11 @@ test('where tokens fence a late holder off, two holders are only counted', () =>
 
 test('a lease ends a holding, and nothing can be said of leases without times', () => {
   const at = (time: number, process: number, type: EventInput['type']): EventInput => ({
-    ...{ time: time * 1e6, process, type, f: 'acquire', value: null },
+    time: time * 1e6,
+    process,
+    type,
+    f: 'acquire',
+    value: null,
   })
   const events = [at(0, 0, 'invoke'), at(5, 0, 'ok'), at(15, 1, 'invoke'), at(20, 1, 'ok')]
   const judged = (leaseMs: number) => lockSafetyWith({ leaseMs })(History.from(events), unlimited)

@@ -59,10 +59,18 @@ export const traceElements = (
   meter.bytes += ids.size * 60
   const fates: ElementFates = {
     elements: Array.from({ length: ids.size }, (_, id) => ids.value(id)),
-    ...{ added: column(), ackedAdd: column(), acked: column(), attempted: column() },
-    ...{ firstSeen: column(), lastSeen: column(), lastPresent: column() },
-    ...{ known: column(), absent: column(), missing: column() },
-    ...{ unexpected: column(), doubled: column() },
+    added: column(),
+    ackedAdd: column(),
+    acked: column(),
+    attempted: column(),
+    firstSeen: column(),
+    lastSeen: column(),
+    lastPresent: column(),
+    known: column(),
+    absent: column(),
+    missing: column(),
+    unexpected: column(),
+    doubled: column(),
     reads,
   }
   for (const element of held)

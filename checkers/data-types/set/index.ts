@@ -87,8 +87,13 @@ export const set: Checker = setWith({})
 const classifyElements = (fates: ElementFates, { gaps }: FinalGaps, isFinal: boolean): Groups => {
   const groups: Groups = {
     acked: 0,
-    ...{ lost: [], divergent: [], stale: [] },
-    ...{ unexpected: [], duplicated: [], recovered: [], unjudged: [] },
+    lost: [],
+    divergent: [],
+    stale: [],
+    unexpected: [],
+    duplicated: [],
+    recovered: [],
+    unjudged: [],
   }
   const divergent = new Set(gaps.flatMap(({ elements }) => elements))
   for (let element = 0; element < fates.elements.length; element++) {

@@ -34,8 +34,13 @@ describe("Jepsen's total-queue-test", () => {
     expect(asJepsen(lines(...text), unlimited)).toEqual({
       valid: true,
       stats: {
-        ...{ attempted: 2, acknowledged: 1, dequeued: 2 },
-        ...{ lost: 0, unexpected: 0, duplicated: 0, recovered: 1 },
+        attempted: 2,
+        acknowledged: 1,
+        dequeued: 2,
+        lost: 0,
+        unexpected: 0,
+        duplicated: 0,
+        recovered: 1,
       },
     })
   })

@@ -141,7 +141,11 @@ const readWatch = (
     return { revision, changes }
   })
   return {
-    ...{ start, end, from, first, notices: list },
+    start,
+    end,
+    from,
+    first,
+    notices: list,
     to: list.reduce((most, { revision }) => Math.max(most, revision), from - 1),
     continues,
     isCompacted: compacted !== undefined,

@@ -22,18 +22,24 @@ interface Op {
 }
 
 const write = (revision: number, ...changes: readonly Change[]): Op => ({
-  ...{ process: 9, f: 'write' },
-  ...{ value: { changes }, result: { changes, revision } },
+  process: 9,
+  f: 'write',
+  value: { changes },
+  result: { changes, revision },
 })
 const read = (revision: number): Op => ({ process: 8, f: 'read', value: null, result: revision })
 /** Opens a watch. */
 const open = (process: number, from: number, ...notices: readonly Notice[]): Op => ({
-  ...{ process, f: 'watch', value: { from, forMs: 500 } },
+  process,
+  f: 'watch',
+  value: { from, forMs: 500 },
   result: { from, forMs: 500, notices },
 })
 /** Continues a watch from revision 1 on, which has covered all revisions before `from`. */
 const go = (process: number, from: number, ...notices: readonly Notice[]): Op => ({
-  ...{ process, f: 'watch', value: { forMs: 500 } },
+  process,
+  f: 'watch',
+  value: { forMs: 500 },
   result: { start: 1, from, forMs: 500, notices },
 })
 

@@ -30,8 +30,13 @@ type Acquire = Extract<LockOp, { f: 'acquire' }> & { readonly token: Exact | und
 type Op = Acquire | Release
 
 const free: LockState = {
-  ...{ holder: undefined, depth: 0, token: undefined, largest: Number.NEGATIVE_INFINITY },
-  ...{ until: Number.POSITIVE_INFINITY, now: 0, lapsed: [] },
+  holder: undefined,
+  depth: 0,
+  token: undefined,
+  largest: Number.NEGATIVE_INFINITY,
+  until: Number.POSITIVE_INFINITY,
+  now: 0,
+  lapsed: [],
 }
 
 export interface LockKind {
@@ -44,16 +49,14 @@ export const lockModel = ({ reentrant, ...named }: LockKind) => {
   const configure = (settings: Settings = {}): Model<LockState, Op> => {
     const init = initialState(settings.initial)
     return {
-      ...{
-        ...named,
-        configure,
-        init,
-        operation,
-        stateKey,
-        opKey,
-        explains,
-        describe: describeOperation,
-      },
+      ...named,
+      configure,
+      init,
+      operation,
+      stateKey,
+      opKey,
+      explains,
+      describe: describeOperation,
       step: (state, op) => {
         if (op.answered < state.now) return undefined
         return op.f === 'release' ? release(state, op) : acquire(state, op, reentrant)
@@ -105,16 +108,23 @@ const acquire = (state: LockState, op: Acquire, reentrant: boolean): LockState |
     if (isSame || (!mayBeOver && (op.token === undefined || token === undefined))) {
       if (!isSame && op.token !== undefined && op.token <= largest) return undefined
       return {
-        ...{ holder: typeof holder === 'string' ? holder : op.owner, depth: depth + 1, lapsed },
-        ...{ token: token ?? op.token, largest: isSame ? largest : (op.token ?? largest) },
-        ...{ until: op.until, now },
+        holder: typeof holder === 'string' ? holder : op.owner,
+        depth: depth + 1,
+        lapsed,
+        token: token ?? op.token,
+        largest: isSame ? largest : (op.token ?? largest),
+        until: op.until,
+        now,
       }
     }
   }
   if (holder !== undefined && !mayBeOver) return undefined
   if (op.token !== undefined && op.token <= largest) return undefined
   return {
-    ...{ holder: op.owner, depth: 1, token: op.token, largest: op.token ?? largest },
+    holder: op.owner,
+    depth: 1,
+    token: op.token,
+    largest: op.token ?? largest,
     until: op.until,
     ...(holder === undefined
       ? { now, lapsed }

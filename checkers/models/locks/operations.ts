@@ -38,7 +38,10 @@ export const readLockOperation = (recorded: Recorded): LockOp | undefined => {
   if (f === 'release') return { f, owner, answered }
   const ttlMs = readTtl(result) ?? readTtl(value) ?? Number.POSITIVE_INFINITY
   return {
-    ...{ f, owner, answered, until: from + ttlMs * 1e6 },
+    f,
+    owner,
+    answered,
+    until: from + ttlMs * 1e6,
     token: outcome === 'ok' ? readToken(value, result) : undefined,
   }
 }

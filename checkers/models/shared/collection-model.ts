@@ -43,7 +43,11 @@ export const createCollectionModel = <S>(kind: Kind<S>) => {
   const configure = (settings: Settings = {}): Model<S, CollectionOp> => {
     const initial = readInitialElements(settings.initial).map(element)
     return {
-      ...{ name, summary, configure, step, stateKey },
+      name,
+      summary,
+      configure,
+      step,
+      stateKey,
       get init(): S {
         return initial.reduce((state, value) => step(state, { f: 'insert', value })!, empty())
       },

@@ -39,7 +39,9 @@ describe('blocks agree with the search and with the definition', () => {
     'where all is known': { unknown: 0, wrong: 15, tells: true },
     'where much is indeterminate': { unknown: 35, wrong: 10, tells: true },
     'where failed compare-and-sets do not tell what they saw': {
-      ...{ unknown: 15, wrong: 10, tells: false },
+      unknown: 15,
+      wrong: 10,
+      tells: false,
     },
   }
   for (const [kind, odds] of Object.entries(kinds))

@@ -52,7 +52,8 @@ export const decideWithoutSearch = <S, O>(
   return {
     operations: ends.reduce((sum, end) => sum + end.length, 0),
     indeterminate: ends.reduce((sum, end) => sum + countEqual(end, NEVER), 0),
-    ...{ keys, violations: proofs.length },
+    keys,
+    violations: proofs.length,
     anomalies: proofs.slice(0, MOST_SHOWN).map((prove) => prove()),
     undecided: proofs.length > 0 ? [] : undecided,
   }

@@ -77,7 +77,10 @@ const getStats = <O>(
   { operations, keys, indeterminate, violations }: FastDecision<O>,
   configurations: number,
 ): Stats => ({
-  ...{ operations, keys, configurations, indeterminate },
+  operations,
+  keys,
+  configurations,
+  indeterminate,
   ...(violations > 1 ? { violatingKeys: violations } : {}),
 })
 

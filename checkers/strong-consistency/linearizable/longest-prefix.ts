@@ -74,8 +74,11 @@ const cutBeforeReturn = <S, O>(problem: Problem<S, O>, end: number): Problem<S, 
   const length = begun < 0 ? part.start.length : begun
   const known = part.end.subarray(0, length).map((one) => (one < at ? one : NEVER))
   const prefix: Part<O> = {
-    ...{ key: part.key, ops: part.ops.slice(0, length), returns },
-    ...{ start: part.start.subarray(0, length), end: known },
+    key: part.key,
+    ops: part.ops.slice(0, length),
+    returns,
+    start: part.start.subarray(0, length),
+    end: known,
   }
   return { ...problem, part: prefix, classes: { ...classes, of: classes.of.subarray(0, length) } }
 }

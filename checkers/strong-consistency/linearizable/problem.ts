@@ -31,7 +31,9 @@ export const createClassifiedProblem = <S, O>(
 ): Problem<S, O> => {
   const model = getObjectModel(every, part.key)
   return {
-    ...{ part, model, classes },
+    part,
+    model,
+    classes,
     effects: new Effects(classes, model),
     machine: new Machine(model, classes.ops),
   }

@@ -36,7 +36,9 @@ const hardKey = fc
     const calls = [
       ...[...cas, ...odd].map((value) => ({ f: 'cas', value, type: 'info' as const })),
       ...[...writes, ...(way ? [8] : [])].map((value) => ({
-        ...{ f: 'write', value, type: 'ok' as const },
+        f: 'write',
+        value,
+        type: 'ok' as const,
       })),
     ]
     const reader = calls.length

@@ -64,8 +64,20 @@ export const planSearch = <S, O>(
   const { pure } = classes
   const optional = wanted.length
   return {
-    ...{ required, optional, op, cls, pure, slot, slots },
-    ...{ offset, open, since, twin, available, optionalTwin, bytes },
+    required,
+    optional,
+    op,
+    cls,
+    pure,
+    slot,
+    slots,
+    offset,
+    open,
+    since,
+    twin,
+    available,
+    optionalTwin,
+    bytes,
     ahead: planLookAhead(part, classes),
   }
 }

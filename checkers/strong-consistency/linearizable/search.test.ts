@@ -17,7 +17,10 @@ const numRuns = runsOf(1500)
 
 const atOnce: Rules = { ...allRules, valuesAfter: 0 }
 const none: Rules = {
-  ...{ pureFirst: false, twins: false, needed: false, lookAhead: false },
+  pureFirst: false,
+  twins: false,
+  needed: false,
+  lookAhead: false,
   valuesAfter: Number.POSITIVE_INFINITY,
 }
 

@@ -34,7 +34,11 @@ export interface Rules {
   readonly valuesAfter: number
 }
 export const allRules: Rules = {
-  ...{ pureFirst: true, twins: true, needed: true, lookAhead: true, valuesAfter: 2000 },
+  pureFirst: true,
+  twins: true,
+  needed: true,
+  lookAhead: true,
+  valuesAfter: 2000,
 }
 
 /** A frame of the stack: [cursor, before, k, state, mask…, used…]. */

@@ -104,8 +104,16 @@ export const createBlocks = (registers: Registers, producer: Int32Array): Regist
     if (counts[op] === 1 && version !== NONE) block[op] = resolve(version)
   }
   return {
-    ...{ registers, counts, shownBy, installed, producer, block, key: Int32Array.from(keys) },
-    ...{ size: heads.length, keys: versions.keys, head: headsOf(heads, observed) },
+    registers,
+    counts,
+    shownBy,
+    installed,
+    producer,
+    block,
+    key: Int32Array.from(keys),
+    size: heads.length,
+    keys: versions.keys,
+    head: headsOf(heads, observed),
     chains: createChains(registers.process, counts),
   }
 }

@@ -30,7 +30,10 @@ const amongOthers = (history: History, type: DataType, keys: readonly string[] =
   })
   const own = [...history].map(
     ({ process, type: kind, f: name, value }): EventInput => ({
-      ...{ process, type: kind, f: name, value },
+      process,
+      type: kind,
+      f: name,
+      value,
     }),
   )
   return History.from([...own, ...others.flat()])

@@ -55,7 +55,12 @@ export const createCluster = (
     done[write] = Math.min(done[write]!, end[one]!)
   })
   return {
-    ...{ key, writes: op.length, op, done, reads: readers.length, source },
+    key,
+    writes: op.length,
+    op,
+    done,
+    reads: readers.length,
+    source,
     begun: Int32Array.from(op, (one) => (one === NONE ? -1 : start[one]!)),
     asked: Int32Array.from(readers, (one) => start[one]!),
     reader: Int32Array.from(readers),

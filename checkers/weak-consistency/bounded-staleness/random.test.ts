@@ -14,7 +14,10 @@ const runs = runsOf(3000)
 const histories = fc
   .array(
     fc.record({
-      ...{ thread: fc.nat(3), write: fc.boolean(), back: fc.nat(4), fate: fc.nat(19) },
+      thread: fc.nat(3),
+      write: fc.boolean(),
+      back: fc.nat(4),
+      fate: fc.nat(19),
       wait: fc.nat(3),
     }),
     { minLength: 4, maxLength: 20 },

@@ -35,7 +35,8 @@ export const findNonMonotonicReads = (sessions: Sessions, meter: Meter): Found =
     type: 'non-monotonic-read',
     ops: [source[by]!, ...seenBefore(sessions, read, earlier), by, read],
     steps: [...(earlier === NONE ? [] : [then(earlier, by)]), then(by, read)],
-    ...{ read, by },
+    read,
+    by,
   }))
 }
 
@@ -71,7 +72,8 @@ export const findUnreadWrites = (sessions: Sessions, meter: Meter): Found => {
           type: 'future-read',
           ops: [read, by],
           steps: [then(read, by), { from: by, to: read, relation: WR, read }],
-          ...{ read, by },
+          read,
+          by,
         }
       : {
           type: 'read-your-writes',
@@ -80,7 +82,8 @@ export const findUnreadWrites = (sessions: Sessions, meter: Meter): Found => {
             ...(earlier === NONE || earlier === by ? [] : [then(earlier, by)]),
             then(by, read),
           ],
-          ...{ read, by },
+          read,
+          by,
         },
   )
 }

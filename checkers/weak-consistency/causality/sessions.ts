@@ -86,10 +86,17 @@ const sessionsWith = (
   const happened = new Uint8Array(size).fill(1)
   const keys = row.map((one) => key[one]!)
   return {
-    ...{ registers, size, row, hidden, happened, read, firstRead: numbers },
+    registers,
+    size,
+    row,
+    hidden,
+    happened,
+    read,
+    firstRead: numbers,
     transactions: { size, keys: versions.keys, key: keys, owner: read },
     source: kept.map((old) => (sources[old]! < 0 ? sources[old]! : number[sources[old]!]!)),
-    ...{ firstWrite, write: write.subarray(0, writes) },
+    firstWrite,
+    write: write.subarray(0, writes),
     ...sessionsBy(
       row.map((one) => process[one]!),
       happened,

@@ -186,7 +186,9 @@ describe('in the order of sessions, a register', () => {
 
 describe('it is unknown when', () => {
   const fault: EventInput = {
-    ...{ process: 'nemesis', type: 'invoke', f: 'partition' },
+    process: 'nemesis',
+    type: 'invoke',
+    f: 'partition',
     value: { phase: 'inject', episode: 1, planned: null },
   }
   const reasons: Record<string, readonly [readonly string[], string]> = {

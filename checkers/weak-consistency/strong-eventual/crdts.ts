@@ -94,7 +94,9 @@ const listOf = (
   updates: Crdt['updates'],
   choose: (updates: readonly Update[]) => readonly Update[],
 ): Crdt => ({
-  ...{ name, updates, canonical: canonicalSet },
+  name,
+  updates,
+  canonical: canonicalSet,
   expected: (all) =>
     expectOnly(
       choose(all).map(({ fields }) => fields.value),

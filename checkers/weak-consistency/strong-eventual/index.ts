@@ -45,9 +45,12 @@ export const strongEventualWith = ({ crdt }: StrongEventualOptions): Checker =>
     const undelivered =
       explainUnsettled(history) === undefined ? findUndelivered(replicas, meter) : []
     const stats: Stats = {
-      ...{ updates: replicas.updates, reads: replicas.snapshots.length },
-      ...{ divergent: divergent.length, phantom: phantom.length },
-      ...{ undelivered: undelivered.length, wrongState: wrong.length },
+      updates: replicas.updates,
+      reads: replicas.snapshots.length,
+      divergent: divergent.length,
+      phantom: phantom.length,
+      undelivered: undelivered.length,
+      wrongState: wrong.length,
       ...(crdt === undefined ? {} : { judgedStates: judged, reversedTimestamps: reversals.length }),
     }
     return makeVerdict(

@@ -36,8 +36,13 @@ test('all but what is ignored, with files put in place of others', async () => {
   mkdirSync(join(folder, 'void'))
   symlinkSync('src', join(folder, 'link'))
   expect(await sent({ 'src/a.js': 'other' })).toEqual({
-    ...{ Dockerfile: 'Dockerfile', 'empty.txt': '', link: 'src', src: '', void: '' },
-    ...{ 'src/a.js': 'other', 'src/keep.log': 'src/keep.log' },
+    Dockerfile: 'Dockerfile',
+    'empty.txt': '',
+    link: 'src',
+    src: '',
+    void: '',
+    'src/a.js': 'other',
+    'src/keep.log': 'src/keep.log',
     '.dockerignore': 'Dockerfile\n**/*.log\n!src/keep.log\n',
   })
 })

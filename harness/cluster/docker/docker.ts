@@ -113,7 +113,8 @@ export const startContainers = async (
   signal.throwIfAborted()
   const versionOf = readVersions(request.system, members, request.version)
   const peers = members.map((member, n) => ({
-    ...{ ...member, address: subnet.addresses(n).ipv4 },
+    ...member,
+    address: subnet.addresses(n).ipv4,
     version: versionOf(member.name),
   }))
   const storage = storageFor(request.needs ?? {})

@@ -47,7 +47,12 @@ const buildIn = async (
       engine,
       packContext(folder, { dockerfile: place, files: { ...more, [place]: content } }),
       {
-        ...{ ...naming, args, target, hosts, dockerfile: place, buildKit: true },
+        ...naming,
+        args,
+        target,
+        hosts,
+        dockerfile: place,
+        buildKit: true,
         labels: { [labelOf.folder]: folder, [labelOf.host]: hostname() },
       },
     )

@@ -53,16 +53,39 @@ export const joinClocks = joinHosts<Clocks>({
 })
 
 export const joinResources = joinHosts<Resources>({
-  ...{ limitCpu: 'setting', limitMemory: 'setting', exhaustMemory: 'nodes', limitFds: 'nodes' },
-  ...{ cpu: 'node', memory: 'node', wasOutOfMemory: 'node', fds: 'node' },
-  ...{ liftCpu: 'all', liftMemory: 'all', liftFds: 'all' },
+  limitCpu: 'setting',
+  limitMemory: 'setting',
+  exhaustMemory: 'nodes',
+  limitFds: 'nodes',
+  cpu: 'node',
+  memory: 'node',
+  wasOutOfMemory: 'node',
+  fds: 'node',
+  liftCpu: 'all',
+  liftMemory: 'all',
+  liftFds: 'all',
 } as const)
 
 export const joinDisks = joinHosts<Disks>({
-  ...{ list: 'node', read: 'node', write: 'node', truncate: 'node', snapshot: 'node' },
-  ...{ restore: 'node', changes: 'node', probe: 'node', writeRate: 'node' },
-  ...{ loseUnsynced: 'nodes', fail: 'nodes', repair: 'nodes', stall: 'nodes', fill: 'nodes' },
-  ...{ throttle: 'nodes', damaged: 'all', release: 'all', empty: 'all', unthrottle: 'all' },
+  list: 'node',
+  read: 'node',
+  write: 'node',
+  truncate: 'node',
+  snapshot: 'node',
+  restore: 'node',
+  changes: 'node',
+  probe: 'node',
+  writeRate: 'node',
+  loseUnsynced: 'nodes',
+  fail: 'nodes',
+  repair: 'nodes',
+  stall: 'nodes',
+  fill: 'nodes',
+  throttle: 'nodes',
+  damaged: 'all',
+  release: 'all',
+  empty: 'all',
+  unthrottle: 'all',
 } as const)
 
 /** Two hosts may use the same process id. Linux has none above this, so the digits above it can name the host. */
@@ -85,7 +108,15 @@ export const joinProcesses = (hosts: readonly OnHost<Processes>[]): Processes =>
     }),
   )
   return joinHosts<Processes>({
-    ...{ kill: 'nodes', terminate: 'nodes', start: 'nodes', pause: 'nodes', resume: 'nodes' },
-    ...{ wipe: 'nodes', state: 'node', list: 'node', isWiped: 'node', signal: 'all' },
+    kill: 'nodes',
+    terminate: 'nodes',
+    start: 'nodes',
+    pause: 'nodes',
+    resume: 'nodes',
+    wipe: 'nodes',
+    state: 'node',
+    list: 'node',
+    isWiped: 'node',
+    signal: 'all',
   } as const)(numbered)
 }

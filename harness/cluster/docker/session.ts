@@ -78,9 +78,13 @@ const serving = Buffer.from([0x08, 0x01])
 const methodOf = (path: string) => {
   const same = (bytes: Buffer): Buffer => bytes
   return {
-    ...{ path, requestStream: false, responseStream: false },
-    ...{ requestSerialize: same, requestDeserialize: same },
-    ...{ responseSerialize: same, responseDeserialize: same },
+    path,
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: same,
+    requestDeserialize: same,
+    responseSerialize: same,
+    responseDeserialize: same,
   }
 }
 

@@ -35,7 +35,9 @@ export const nodeVersions = (
       const peer = { ...findNode(peers, name), version }
       const node = findNode(nodes, name)
       await replaceContainer(node, {
-        ...{ runId, peer, spec: system.spec(peer, [...own, ...helperPeers], options) },
+        runId,
+        peer,
+        spec: system.spec(peer, [...own, ...helperPeers], options),
         image: images.ofVersion(version).id,
         agentImage: images.agent.name,
         labels: labelsOfRun(runId),

@@ -80,7 +80,8 @@ class ProcessCluster {
     private readonly clock: Clock,
   ) {
     const context: ProgramNodeContext = {
-      ...{ argv: program.argv, clock },
+      argv: program.argv,
+      clock,
       send: (message, from) => this.router.sendFromNode(message, from),
       printed: (node, text) => {
         for (const hear of this.listeners) hear({ node, text })

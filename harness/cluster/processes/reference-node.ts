@@ -99,7 +99,10 @@ export class ReferenceNode {
     const folder = this.settings.folder && join(this.settings.folder, self)
     if (folder) mkdirSync(folder, { recursive: true })
     return {
-      ...{ self, after, steady: monotonicMs, nodes: this.members.map(({ name }) => name) },
+      self,
+      after,
+      steady: monotonicMs,
+      nodes: this.members.map(({ name }) => name),
       storage: folder ? new Journal(folder) : new SimDisk().storage(setImmediate),
       send: (dest, body) => this.send({ src: self, dest, body }),
       now: () => wallTime().getTime(),

@@ -66,7 +66,9 @@ export class Router {
     })
     this.chance = () => random
     this.network = new SimNetwork({
-      ...{ scheduler: this.timers, log: this.log, nodes: [...nodes.keys()] },
+      scheduler: this.timers,
+      log: this.log,
+      nodes: [...nodes.keys()],
       random: { float: () => this.chance().float() },
       latencyMs: (message) => this.drawLatencyMs(message),
       // A client's request carries nothing by which a node could tell its copy.

@@ -74,7 +74,9 @@ describe('messages', () => {
   test('of which one copy is refused may have been carried out by the other', async () => {
     const scheduler = new Scheduler()
     const network = new SimNetwork({
-      ...{ scheduler, random: random(1), nodes: ['a'] },
+      scheduler,
+      random: random(1),
+      nodes: ['a'],
       deliver: () => {},
     })
     const message: Message = { src: 'c1', dest: 'a', body: { type: 'request', msg_id: 1 } }

@@ -27,12 +27,12 @@ export const RunTable = ({ query }: QueryProps) => {
       <Awaited response={response}>
         {(page) => (
           <>
-            <Filters {...{ query, page }} />
+            <Filters query={query} page={page} />
             <p class="bar">
               <span id="counts">
                 {number(page.matched)} of {number(page.total)} runs
               </span>
-              <PageLinks {...{ query, page }} />
+              <PageLinks query={query} page={page} />
               {chosen.length === 2 ? (
                 <a id="compare" href={`#/compare?a=${chosen[0]}&b=${chosen[1]}`}>
                   Compare the selected runs
@@ -41,7 +41,7 @@ export const RunTable = ({ query }: QueryProps) => {
                 <span class="quiet">Select two runs to compare them.</span>
               )}
             </p>
-            <Rows {...{ query, page, chosen, toggle }} />
+            <Rows query={query} page={page} chosen={chosen} toggle={toggle} />
           </>
         )}
       </Awaited>
@@ -130,7 +130,7 @@ const Rows = ({ query, page, chosen, toggle }: RowsProps) => (
   <Table
     id="runs"
     heads={['Compare', ...Object.keys(orders), 'Found']}
-    head={(name) => <Head key={name} {...{ query, name }} />}
+    head={(name) => <Head key={name} query={query} name={name} />}
     rows={page.runs.map((row) => [
       <input
         type="checkbox"

@@ -99,7 +99,9 @@ const runJob = async (mailbox: GuestMailbox, prepared: Prepared): Promise<void> 
     hasBegun ? cluster.awaitReady(deadlineMs, signal) : disturber.resumeNodes(disturbance)
   const clock = realClock('without polling')
   const testRun = new TestRun({
-    ...{ run, catalog, signal: new AbortController().signal },
+    run,
+    catalog,
+    signal: new AbortController().signal,
     environment: realEnvironment({ up: async () => ({ ...cluster, awaitReady }) }, clock),
     log: {
       append: (event) => mailbox.append({ event }),

@@ -66,7 +66,14 @@ export const startGuestCluster = async (
       ofVersion: (one) => images[setup.imageOfVersion[one]!]!,
     },
     {
-      ...{ runId: GUEST_RUN_ID, systemName, system, nodes, options, version, progress, signal },
+      runId: GUEST_RUN_ID,
+      systemName,
+      system,
+      nodes,
+      options,
+      version,
+      progress,
+      signal,
       needs: { 'of this plan': abilities },
     },
   )

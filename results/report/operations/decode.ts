@@ -19,8 +19,11 @@ export const decodeOperations = (packed: readonly Uint8Array[]): OperationData =
     starts[id + 1] = starts[id]! + text.length
   })
   return {
-    ...{ length, columns, text: { all: texts.join(''), starts } },
-    ...{ fs: blocks[0]?.fs ?? [], nodes: blocks[0]?.nodes ?? [] },
+    length,
+    columns,
+    text: { all: texts.join(''), starts },
+    fs: blocks[0]?.fs ?? [],
+    nodes: blocks[0]?.nodes ?? [],
   }
 }
 

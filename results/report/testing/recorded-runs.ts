@@ -62,8 +62,12 @@ const planned = async (
 type Planned = Exclude<Recorded, 'redis-sentinel-set'>
 
 const common = {
-  ...{ workload: 'register', faults: ['partition'], timeLimitS: 14, rate: 100 },
-  ...{ concurrency: 10, operationTimeoutMs: 3000 },
+  workload: 'register',
+  faults: ['partition'],
+  timeLimitS: 14,
+  rate: 100,
+  concurrency: 10,
+  operationTimeoutMs: 3000,
 } as const
 
 const requests: Readonly<

@@ -32,7 +32,10 @@ const serve = async (
     set: says(`-MOVED 1 ${HOST}:${owner.port}\r\n`),
   })
   const node: ClusterNode = {
-    ...{ name: 'r1', role: 'server', serves: true, address: HOST },
+    name: 'r1',
+    role: 'server',
+    serves: true,
+    address: HOST,
     endpoint: (port) => ({ host: HOST, port: port === SERVER_PORT ? other.port : port }),
   }
   return {

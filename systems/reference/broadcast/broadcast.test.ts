@@ -27,7 +27,9 @@ describe('broadcast', () => {
     (Layer) => {
       const sent: string[] = []
       const layer = new Layer({
-        ...{ world: new TestWorld('n2'), incarnation: 'n2.a', items: () => [] },
+        world: new TestWorld('n2'),
+        incarnation: 'n2.a',
+        items: () => [],
         links: { send: (name: string) => sent.push(name) },
         heartbeats: { onSuspicion: () => {}, isSuspected: () => false },
       } as unknown as DisseminationOptions)
@@ -39,7 +41,10 @@ describe('broadcast', () => {
 
   const playWith = async (seed: number, faults: readonly string[]) => {
     const episodes = faults.map((fault, nth) => ({
-      ...{ at: 0.5 + nth, for: 0.3, fault, plan: { targets: ['n1'] } },
+      at: 0.5 + nth,
+      for: 0.3,
+      fault,
+      plan: { targets: ['n1'] },
     }))
     const run = drawRun(target({}, { nodes: 3 }), seed)
     return playRun({ ...run, rate: 300, schedule: { episodes } })
@@ -72,7 +77,10 @@ const item = (
   stamp: Readonly<Record<string, number>>,
   message: number,
 ): Item => ({
-  ...{ incarnation, number: message, stamp, message },
+  incarnation,
+  number: message,
+  stamp,
+  message,
 })
 
 describe('orders', () => {
@@ -127,7 +135,10 @@ describe('orders', () => {
     return { order, delivered, unstable }
   }
   const word = (incarnation: string, stamp: Item['stamp']): Item => ({
-    ...{ incarnation, number: 1, stamp, message: null },
+    incarnation,
+    number: 1,
+    stamp,
+    message: null,
   })
   const place = (incarnation: string, nth: number, of: string): Item =>
     word(incarnation, { kind: 'sequence', sequence: nth, of })

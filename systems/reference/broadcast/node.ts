@@ -126,12 +126,18 @@ export class BroadcastNode implements Program {
     const shared = { bug, incarnation }
     return new Channel({
       ...shared,
-      ...{ name, self: world.self, disk, stability },
+      name,
+      self: world.self,
+      disk,
+      stability,
       order: (channel) => this.createOrder(name, channel),
       dissemination: (channel) =>
         new Layer({
           ...shared,
-          ...{ world, links, heartbeats, channel: name },
+          world,
+          links,
+          heartbeats,
+          channel: name,
           items: () => channel.items,
           receive: (item, from) => channel.receive(item, from, () => {}),
         }),
@@ -146,7 +152,10 @@ export class BroadcastNode implements Program {
     if (name === 'causal') return new CausalOrder({ incarnation, bug, deliver })
     if (name !== 'total') return new NoOrder(deliver)
     return new TotalOrder({
-      ...{ world, incarnation, bug, deliver },
+      world,
+      incarnation,
+      bug,
+      deliver,
       broadcastWord: (word) => channel.broadcastWord(word),
       whenStable: (item, then) => stability.whenStable(name, item, then),
       finish: (word) => channel.finish(word),

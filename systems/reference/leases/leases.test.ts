@@ -40,7 +40,10 @@ describe('the lock service', () => {
     const asker = { client: owner, id: 1 }
     const { answer } = ask(world, keeper, {
       type: 'acquire',
-      ...{ asker, lock: 'a', owner, ttlMs: 1000 },
+      asker,
+      lock: 'a',
+      owner,
+      ttlMs: 1000,
     })!
     return answer as Body
   }
@@ -147,7 +150,9 @@ describe('the storage', () => {
   const load = (token: number, number = 1): Body => ({ type: 'load', token, number })
   const save = (token: number, number: number, state: string): Body => ({
     type: 'save',
-    ...{ token, number, state },
+    token,
+    number,
+    state,
   })
 
   test('refuses tokens that are older than the latest, also for reads', () => {

@@ -43,11 +43,16 @@ class Three {
     const { scheduler, nodes } = this
     const chance = random(7)
     const network = new SimNetwork({
-      ...{ scheduler, random: chance.fork('network'), nodes: names },
+      scheduler,
+      random: chance.fork('network'),
+      nodes: names,
       deliver: (message: Message) => nodes.get(message.dest)?.receive(message),
     })
     const around = {
-      ...{ scheduler, nodes: names, random: chance, printed: () => {} },
+      scheduler,
+      nodes: names,
+      random: chance,
+      printed: () => {},
       send: (message: Message) => network.send(message),
       failed: (_: string, error: unknown) => {
         throw error

@@ -11,7 +11,12 @@ const leading = () => {
   log.append({ term: 1, command: null, configuration })
   for (let n = 0; n < 300; n++) log.append({ term: 1, command: n })
   const leader = new Leader({
-    ...{ world, log, currentTerm: 1, commitIndex: 0, lastApplied: 0, lease: undefined },
+    world,
+    log,
+    currentTerm: 1,
+    commitIndex: 0,
+    lastApplied: 0,
+    lease: undefined,
     has: () => false,
     commitUpTo: () => {},
     onCaughtUp: () => {},

@@ -69,7 +69,10 @@ export class Coordinator {
 
   private start(transaction: string): Coordination {
     const one: Coordination = {
-      ...{ transaction, commit: undefined, hasLocks: false, isDecided: false },
+      transaction,
+      commit: undefined,
+      hasLocks: false,
+      isDecided: false,
       votes: new Map(),
       askers: new Map(),
     }

@@ -22,7 +22,11 @@ const leading = () => {
   leases.confirmRound(1)
   const has = () => false
   const leader: LeaderContext = {
-    ...{ world, has, group: 'g1', term: 1, tablet: new Tablet() },
+    world,
+    has,
+    group: 'g1',
+    term: 1,
+    tablet: new Tablet(),
     locks: new LockManager(world, () => {}),
     stamps: new Timestamps(world, time, leases, has),
     groupClient: new GroupClient(world),

@@ -48,7 +48,9 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   primaries: findLeaders,
   clients,
   claims: () => ({
-    ...{ 'list-append': strict, 'rw-register': strict, bank: strict },
+    'list-append': strict,
+    'rw-register': strict,
+    bank: strict,
     register: linearizable,
   }),
 })

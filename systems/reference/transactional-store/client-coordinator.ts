@@ -97,7 +97,11 @@ export class ClientCoordinator {
       const name = transactionName(this.name, number)
       this.unended.add(number)
       this.open.set(name, {
-        ...{ name, began, footprint: new Footprint(), cancels: new Set(), waiting: [] },
+        name,
+        began,
+        footprint: new Footprint(),
+        cancels: new Set(),
+        waiting: [],
         abort: undefined,
         idleTicks: 0,
       })
@@ -162,7 +166,11 @@ export class ClientCoordinator {
     }
     const { world, shards, has, clock } = this.options
     const commit = new TwoPhaseCommit({
-      ...{ world, shards, has, clock, transaction: open.name },
+      world,
+      shards,
+      has,
+      clock,
+      transaction: open.name,
       parts: this.partsOf(open, writes),
       open: () => this.unended.values().next().value ?? this.lastNumber + 1,
       onDecided: (outcome) => this.noteOutcome(open, outcome),

@@ -77,8 +77,12 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     const claim = { ...guarantees[controlOf({ bug, control })], progressMs }
     const single = { ...claim, model: 'linearizable' } as const
     return {
-      ...{ 'list-append': claim, 'rw-register': claim, bank: claim, predicate: claim },
-      ...{ register: single, set: single },
+      'list-append': claim,
+      'rw-register': claim,
+      bank: claim,
+      predicate: claim,
+      register: single,
+      set: single,
     }
   },
 })

@@ -14,7 +14,12 @@ import { shardOf } from './placement.ts'
 import { Unreplicated } from './unreplicated.ts'
 
 const part = (number: number, writes: readonly Write[], rest: Partial<Part> = {}): Part => ({
-  ...{ transaction: `n1/a/${number}`, began: 0, lockEpoch: 0, reads: [], scans: [], writes },
+  transaction: `n1/a/${number}`,
+  began: 0,
+  lockEpoch: 0,
+  reads: [],
+  scans: [],
+  writes,
   ...rest,
 })
 const commit = (at = 0): Outcome => ({ kind: 'commit', at })

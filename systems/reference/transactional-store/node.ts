@@ -54,7 +54,10 @@ export class StoreNode implements Program {
     this.shards = new Map(own.map((name) => [name, this.openShard(name)]))
     const clock = this.isMultiversion ? nodes[0] : undefined
     this.coordinator = new ClientCoordinator({
-      ...{ world, shards: this.shardClient, has: this.has, clock },
+      world,
+      shards: this.shardClient,
+      has: this.has,
+      clock,
     })
     world.log(`${control}, ${replication}, ${bug}`)
   }

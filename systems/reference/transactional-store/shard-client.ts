@@ -45,7 +45,10 @@ export class ShardClient {
   ): () => void {
     const call = ++this.lastCall
     this.open.set(call, {
-      ...{ shard, question, node: this.serverOf(shard), retryMs: RETRY_MS.first },
+      shard,
+      question,
+      node: this.serverOf(shard),
+      retryMs: RETRY_MS.first,
       answered: answered as OpenQuestion['answered'],
       cancelRetry: () => {},
     })

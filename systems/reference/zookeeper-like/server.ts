@@ -77,7 +77,10 @@ export class Server implements Program {
       (this.tree.znodes.get(path)?.zxid ?? 0) !== seen
     const name = uniqueName(this.world)
     this.connections.set(name, {
-      ...{ session, lastRequest: 0, pending: undefined, notifications: watches.filter(isMissed) },
+      session,
+      lastRequest: 0,
+      pending: undefined,
+      notifications: watches.filter(isMissed),
       watches: new Set(watches.flatMap((one) => (isMissed(one) ? [] : one[0]))),
     })
     reply(this.world, message, { type: 'connect_ok', connection: name })

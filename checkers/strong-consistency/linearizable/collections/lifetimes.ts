@@ -107,8 +107,12 @@ const fillColumns = (part: Part<CollectionOp>, { removeOf, nameOf }: Pairs): Lif
   const takes: number[] = []
   const column = (): Int32Array => new Int32Array(removeOf.length)
   const all = {
-    ...{ insert: column(), remove: column(), insertFrom: column(), insertTo: column() },
-    ...{ removeFrom: column(), removeTo: column() },
+    insert: column(),
+    remove: column(),
+    insertFrom: column(),
+    insertTo: column(),
+    removeFrom: column(),
+    removeTo: column(),
   }
   for (let number = 0; number < nameOf.length; number++) {
     const op = part.ops[number]!
@@ -127,7 +131,10 @@ const fillColumns = (part: Part<CollectionOp>, { removeOf, nameOf }: Pairs): Lif
     all.removeTo[i] = remove === NOBODY ? NEVER : to[remove]!
   }
   return {
-    ...{ size: element.length, span, element, ...all },
+    size: element.length,
+    span,
+    element,
+    ...all,
     empties: Int32Array.from(empties),
     emptyFrom: Int32Array.from(empties, (number) => from[number]!),
     emptyTo: Int32Array.from(empties, (number) => to[number]!),

@@ -45,7 +45,8 @@ export const FateChart = ({ fates, timeline, view, height }: FateChartProps) => 
       id="fate-plot"
       title="Added elements and what became of them, by time of add"
       says={`${legend.map(({ text }) => text).join(', ')}.`}
-      {...{ view, options }}
+      view={view}
+      options={options}
       inputs={[fates, timeline]}
       data={() => stackedData(fates)}
     >

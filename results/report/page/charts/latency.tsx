@@ -51,7 +51,8 @@ export const LatencyChart = ({ shown, range, timeline, view }: LatencyProps) => 
       id="latency"
       title="Latency of each operation"
       says={texts.join(', ')}
-      {...{ view, options }}
+      view={view}
+      options={options}
       inputs={[shown, range, timeline]}
       data={() => [
         [0, timeline.endNs / 1e9],

@@ -66,7 +66,8 @@ export const LineChart = (props: LineChartProps) => {
   return (
     <TimeChart
       {...rest}
-      {...{ options, inputs }}
+      options={options}
+      inputs={inputs}
       data={(window) => {
         const { x, y } = data(window)
         return [[...x], ...y.map((line) => [...line])]

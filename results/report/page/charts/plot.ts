@@ -34,15 +34,15 @@ export const timeOptions = (
     scales: { x: { time: false }, y: scale },
     axes: [
       {
-        ...{ ...axis, size: 34, grid: { show: false } },
+        ...axis,
+        size: 34,
+        grid: { show: false },
         values: (_, at) => at.map((s) => `${Number(s.toFixed(6))} s`),
       },
       {
-        ...{
-          ...axis,
-          size: 60,
-          grid: { stroke: () => colour('line'), width: 1, filter: gridLines },
-        },
+        ...axis,
+        size: 60,
+        grid: { stroke: () => colour('line'), width: 1, filter: gridLines },
         values: (_, at) => at.map((value) => (value === null ? '' : format(value))),
       },
     ],

@@ -71,12 +71,9 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
   return (
     <>
       <p>
-        <Select
-          {...{ label: 'Show', all: 'all operations', values: kinds, value: kind }}
-          onChange={setKind}
-        />
+        <Select label="Show" all="all operations" values={kinds} value={kind} onChange={setKind} />
       </p>
-      <LatencyChart {...{ ...context, shown, range }} />
+      <LatencyChart {...context} shown={shown} range={range} />
       <LineChart
         {...context}
         id="quantiles"
@@ -90,7 +87,9 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         data={(window) => latencyQuantiles(shown, window, outcome)}
       >
         <Select
-          {...{ label: 'of', values: OUTCOMES, value: outcome }}
+          label="of"
+          values={OUTCOMES}
+          value={outcome}
           onChange={(value) => setOutcome(value as Outcome)}
         />
       </LineChart>

@@ -58,7 +58,10 @@ export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
     <div class="logs">
       <p class="log-choices">
         <Select
-          {...{ label: 'Node', all: 'all', value: node, onChange: setNode }}
+          label="Node"
+          all="all"
+          value={node}
+          onChange={setNode}
           values={page.logs.map((log) => log.node)}
         />
         <SearchField label="Lines with" value={query} onChange={setQuery} />

@@ -46,7 +46,8 @@ export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
   const marks = [
     ...marksOf(faults, operations, op),
     ...proof.map(({ fromNs, f, key, value, node }) => ({
-      ...{ kind: 'selected' as const, at: fromNs },
+      kind: 'selected' as const,
+      at: fromNs,
       text: `proof: ${f} ${key} ${value} begins at ${node}`,
     })),
   ].filter(({ at }) => from <= at && at <= (lines.at(-1)?.at ?? 0))
@@ -55,7 +56,7 @@ export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
   return (
     <div class="messages">
       <p class="log-choices">
-        <Select {...{ label: 'Node', all: 'all', value: node, onChange: setNode, values: nodes }} />
+        <Select label="Node" all="all" value={node} onChange={setNode} values={nodes} />
         <SearchField
           label="Messages with"
           placeholder="vote -status"
@@ -76,7 +77,7 @@ export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
             'kind' in row ? (
               <MarkRow key={place} {...row} />
             ) : (
-              <Row key={place} {...{ row, columns, view }} />
+              <Row key={place} row={row} columns={columns} view={view} />
             ),
           )}
       </div>

@@ -240,7 +240,11 @@ test('whatever a system answers and its nodes print is text in every panel', asy
   const edge = (from: number, to: number) => ({ from, to, relation: nasty, why: nasty })
   const verdict = { ...makeVerdictRecord('x', { set: set(history, unlimited) }), notes: [nasty] }
   const anomaly = {
-    ...{ type: nasty, summary: nasty, checker: nasty, ops: index, elements: [nasty, nasty] },
+    type: nasty,
+    summary: nasty,
+    checker: nasty,
+    ops: index,
+    elements: [nasty, nasty],
     edges: [edge(index[0]!, index[3]!), edge(index[3]!, index[0]!)],
   }
   const anomalies = [anomaly, { ...anomaly, edges: [edge(index[0]!, index[3]!)] }]

@@ -14,7 +14,10 @@ export const ArrowHeads = () => (
         key={name}
         id={`arrow-${name}`}
         viewBox="0 0 8 8"
-        {...{ refX: 7, refY: 4, markerWidth: 8, markerHeight: 8 }}
+        refX={7}
+        refY={4}
+        markerWidth={8}
+        markerHeight={8}
         markerUnits="userSpaceOnUse"
         orient="auto"
       >

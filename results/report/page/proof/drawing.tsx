@@ -93,7 +93,7 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
           <title>ended before the other began</title>
         </path>
       ))}
-      <Bars {...{ drawing, view, layout }} />
+      <Bars drawing={drawing} view={view} layout={layout} />
       {edges.map((edge, at) => {
         const [a, b] = [edge.from, edge.to].map((bar) => {
           const { from, to, y } = bars[bar]!
@@ -101,7 +101,7 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
         })
         return <EdgeArrow key={at} edge={edge} from={a!} to={b!} bend={bendBetween(a!, b!)} />
       })}
-      <Ticks {...{ drawing, layout }} />
+      <Ticks drawing={drawing} layout={layout} />
     </svg>
   )
 }
@@ -165,7 +165,11 @@ const Bars = ({ drawing, view, layout }: DrawingProps & { readonly layout: Layou
         </text>
         <rect
           class={`bar ${outcome}`}
-          {...{ x: x(bar.from), y: top + 23, width: end - x(bar.from), height: 12, rx: 3 }}
+          x={x(bar.from)}
+          y={top + 23}
+          width={end - x(bar.from)}
+          height={12}
+          rx={3}
         />
         {contradicts ? (
           <path class="cross" d={`M${end + 4} ${top + 24}l10 10m0 -10l-10 10`} />

@@ -50,7 +50,7 @@ export const CycleGraph = ({ graph: { nodes, cycle, support }, view }: CycleGrap
             const [from, to] = [centres[edge.from]!, centres[edge.to]!]
             const bend = bendOutside(from, to)
             const ends = { from: leaveBox(from, bend), to: leaveBox(to, bend) }
-            return <EdgeArrow key={at} {...{ edge, bend }} {...ends} />
+            return <EdgeArrow key={at} edge={edge} bend={bend} {...ends} />
           })}
           {nodes.slice(0, ring).map(({ index, name, label, outcome }, at) => {
             const { x, y } = centres[at]!
@@ -69,7 +69,10 @@ export const CycleGraph = ({ graph: { nodes, cycle, support }, view }: CycleGrap
                 <title>{`${text} (${outcome})`}</title>
                 <rect
                   class={outcome}
-                  {...{ ...BOX, x: x - BOX.width / 2, y: y - BOX.height / 2, rx: 6 }}
+                  {...BOX}
+                  x={x - BOX.width / 2}
+                  y={y - BOX.height / 2}
+                  rx={6}
                 />
                 <text x={x} y={y + 4} text-anchor="middle">
                   {shorten(text, 34)}

@@ -94,7 +94,10 @@ export const ProofDetails = ({ proof, view }: ProofProps) => (
       <div class="session" key={process}>
         <h4>{`Session of process ${process}`}</h4>
         <OperationsTable
-          {...{ operations, view, digits: 3, marked: inProof }}
+          operations={operations}
+          view={view}
+          digits={3}
+          marked={inProof}
           extra={{
             name: 'proof',
             texts: operations.map(({ index }) =>

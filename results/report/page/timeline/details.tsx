@@ -74,8 +74,12 @@ const valueFacts = ({ operations }: Scene, place: number, states: TimelineData['
   const { index, key, input, output, error } = operations.facts(place)
   const state = states.find(({ op }) => op === index)
   const texts = {
-    ...{ key, input, output, error },
-    ...{ 'state before': state?.before ?? '', 'state after': state?.after ?? '' },
+    key,
+    input,
+    output,
+    error,
+    'state before': state?.before ?? '',
+    'state after': state?.after ?? '',
   }
   return Object.entries(texts)
     .filter(([, text]) => text !== '')

@@ -39,7 +39,9 @@ export const heights = ({ rows, nodes, faultLines }: Scene): Heights => {
   const lanesTop = nodesTop + nodes.length * NODE_ROW + 6
   const lanesHeight = lanes * laneHeight + PHASE_NAMES
   return {
-    ...{ nodesTop, lanesTop, laneHeight },
+    nodesTop,
+    lanesTop,
+    laneHeight,
     height: lanesTop + Math.min(lanesHeight, LANES_HEIGHT_MAX),
     whole: lanesTop + lanesHeight,
   }

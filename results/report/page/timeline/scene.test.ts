@@ -11,7 +11,9 @@ import { sceneOf } from './scene.ts'
 
 const sample = sampleRun('set')
 const clock = (second: number, offsets: Readonly<Record<string, number>>) => ({
-  ...{ type: 'info' as const, process: 'nemesis' as const, f: 'observe' },
+  type: 'info' as const,
+  process: 'nemesis' as const,
+  f: 'observe',
   time: second * 1e9,
   value: { kind: 'clock', offsets },
 })

@@ -56,7 +56,8 @@ export const sceneOf = ({ clocks, ...input }: SceneInput): Scene => {
   const proving = timeline.violations.flatMap(({ ops }) => ops.map((op) => operations.placeOf(op)))
   return {
     ...input,
-    ...{ index, rows },
+    index,
+    rows,
     rowOf: (place) => rowOfLane.get(lanes.laneOf[place]!),
     nodes: timeline.nodes.map((name) => nodeRow(name, timeline, clocks)),
     faultLines: assignLines(timeline.faults),
@@ -79,7 +80,8 @@ const nodeRow = (
   })
   const offsets = clocks?.nodes.find((node) => node.name === name)?.values ?? []
   return {
-    ...{ name, led },
+    name,
+    led,
     faults: faults.filter(({ nodes }) => nodes.includes(name)),
     clock: offsets.map((ms, at) => ({ ns: clocks!.x[at]! * 1e9, ms })),
   }

@@ -36,7 +36,9 @@ export const Timeline = ({ data, view }: PanelProps) => {
           {loading.missing}
         </p>
       ) : null}
-      {operations === undefined ? null : <Explorer {...{ data, operations, view }} />}
+      {operations === undefined ? null : (
+        <Explorer data={data} operations={operations} view={view} />
+      )}
     </>
   )
 }
@@ -84,13 +86,16 @@ const Explorer = ({ data, operations, view }: ExplorerProps) => {
   return (
     <div class="timeline">
       <Toolbar
-        {...{ scene, view }}
+        scene={scene}
+        view={view}
         onViolation={violation.length === 0 ? undefined : toViolation}
         onStep={(by) => step(by, 'all')}
       />
       <TimelineLegend scene={scene} />
       <Canvas
-        {...{ scene, view, selected }}
+        scene={scene}
+        view={view}
+        selected={selected}
         onStep={step}
         onViolation={toViolation}
         onPick={pick}

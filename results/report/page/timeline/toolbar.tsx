@@ -74,7 +74,10 @@ export const Toolbar = ({ scene, view, onViolation, onStep }: ToolbarProps) => {
         .map((name) => (
           <Select
             key={name}
-            {...{ label: name, all: 'all', values: choices[name], value: filter[name] ?? '' }}
+            label={name}
+            all="all"
+            values={choices[name]}
+            value={filter[name] ?? ''}
             onChange={(value) => change(name, value)}
           />
         ))}

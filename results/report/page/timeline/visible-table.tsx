@@ -45,7 +45,12 @@ const firstOperations = (
       const answer = output === '' || output === input ? '' : ` → ${line(output, 80)}`
       return {
         ...facts,
-        ...{ f: line(f, 40), key: line(key, 40), node: line(node, 40), error: line(error, 80) },
-        ...{ value: `${line(input, 80)}${answer}`, fromNs: from, toNs: to },
+        f: line(f, 40),
+        key: line(key, 40),
+        node: line(node, 40),
+        error: line(error, 80),
+        value: `${line(input, 80)}${answer}`,
+        fromNs: from,
+        toNs: to,
       }
     })

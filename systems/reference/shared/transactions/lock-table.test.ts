@@ -22,7 +22,9 @@ describe('wound-wait', () => {
     const table = new LockTable()
     table.claim(claim(older, 'x', 'S'))
     expect(table.claim(claim(younger, 'x', 'X'))).toEqual({
-      ...{ granted: [], wounded: [], prepared: [] },
+      granted: [],
+      wounded: [],
+      prepared: [],
     })
     expect(names(table.release('older'))).toEqual(['younger'])
   })
@@ -32,7 +34,9 @@ describe('wound-wait', () => {
     table.claim(claim(younger, 'x', 'X'))
     table.pin('younger')
     expect(table.claim(claim(older, 'x', 'X'))).toEqual({
-      ...{ granted: [], wounded: [], prepared: ['younger'] },
+      granted: [],
+      wounded: [],
+      prepared: ['younger'],
     })
     expect(names(table.release('younger'))).toEqual(['older'])
   })
@@ -198,8 +202,12 @@ const upgraded = (one: Claim, held: readonly Claim[]): Claim => {
   if (own === undefined || own.mode === one.mode) return one
   const pair = [own.mode, one.mode].sort().join()
   const sum: Readonly<Record<string, Mode>> = {
-    ...{ 'IS,IX': 'IX', 'IS,S': 'S', 'IS,SIX': 'SIX', 'IX,S': 'SIX', 'IX,SIX': 'SIX' },
-    ...{ 'S,SIX': 'SIX' },
+    'IS,IX': 'IX',
+    'IS,S': 'S',
+    'IS,SIX': 'SIX',
+    'IX,S': 'SIX',
+    'IX,SIX': 'SIX',
+    'S,SIX': 'SIX',
   }
   return { ...one, mode: sum[pair] ?? 'X' }
 }
