@@ -1,5 +1,6 @@
 /** `schism clean`: removes what killed runs left behind. */
 import { type Conclusion, VALID } from '../../results/outcome.ts'
+import { counted } from '../../results/report/text.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
 import { requireEngine } from '../cluster/docker/require-engine.ts'
 import { cleanMachineCache } from '../vm/cache.ts'
@@ -25,9 +26,15 @@ async function clean(args: Arguments<typeof options>): Promise<readonly Conclusi
     snapshots: cleanMachineCache(),
   }
   if (args.json) printJson(removed)
-  else
-    console.log(
-      `removed ${removed.containers.length} containers, ${removed.networks.length} networks, ${removed.volumes.length} volumes, ${removed.images.length} images, ${removed.snapshots.length} snapshots and disks`,
-    )
+  else {
+    const counts = [
+      counted(removed.containers.length, 'container'),
+      counted(removed.networks.length, 'network'),
+      counted(removed.volumes.length, 'volume'),
+      counted(removed.images.length, 'image'),
+      counted(removed.snapshots.length, 'snapshot or disk', 'snapshots and disks'),
+    ]
+    console.log(`removed ${counts.join(', ')}`)
+  }
   return [VALID]
 }
