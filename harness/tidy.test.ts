@@ -358,11 +358,12 @@ describe('size', () => {
     expect(long).toEqual([])
   })
 
-  test('no line is longer than 140 columns', () => {
+  test('no line is longer than 140 columns, unless it is one regular expression', () => {
+    const isLong = (line: string) => line.length > 140 && !/^\s*\/[^*/].*\/[a-z]*,?$/.test(line)
     const long = sources.flatMap(({ path, text }) =>
-      text.split('\n').flatMap((line, at) => (line.length > 140 ? [`${path}:${at + 1}`] : [])),
+      text.split('\n').flatMap((line, at) => (isLong(line) ? [`${path}:${at + 1}`] : [])),
     )
-    expect(long.length).toBeLessThan(40)
+    expect(long).toEqual([])
   })
 
   test('every source file starts with a comment that states its purpose', () => {

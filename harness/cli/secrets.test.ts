@@ -93,7 +93,9 @@ test('ci has no secret in its files, whether it comes from a variable or from th
 })
 
 test('a hunt, its child processes and its finding show no secret, and neither does serve', async () => {
-  const words = `hunt ./store.mjs --cluster sim -o mode=lose-writes -o password=${SECRET} --faults none --time-limit 1 --jobs 1 --keep results/findings`
+  const words =
+    `hunt ./store.mjs --cluster sim -o mode=lose-writes -o password=${SECRET} --faults none --time-limit 1 ` +
+    `--jobs 1 --keep results/findings`
   const { exitCode, stdout, stderr } = await startSchism(words.split(' '), { cwd }).child
   expect(exitCode, stderr).toBe(1)
   expect(stderr).toContain('\\u001b[2J connecting with ***')

@@ -91,7 +91,8 @@ const checkTrigger = (
   if ('episode' in trigger && findAwaitedEpisode(trigger, episodes) === undefined) {
     const names = episodes.flatMap(({ name }) => name ?? [])
     refuse(
-      `.episode: unknown episode ${JSON.stringify(trigger.episode)}. Expected an index from 0 to ${episodes.length - 1} or a name: ${names.join(', ') || 'none'}`,
+      `.episode: unknown episode ${JSON.stringify(trigger.episode)}. ` +
+        `Expected an index from 0 to ${episodes.length - 1} or a name: ${names.join(', ') || 'none'}`,
     )
   }
 }
@@ -124,14 +125,16 @@ const checkTimes = (
     const end = start + (until === undefined ? length : 0)
     if (isBefore(timeLimitS, end))
       throw new UsageError(
-        `${where}: ends at ${round(end)} s${at === undefined ? ' at the earliest' : ''}: after the time limit of ${timeLimitS} s (--time-limit)`,
+        `${where}: ends at ${round(end)} s${at === undefined ? ' at the earliest' : ''}: ` +
+          `after the time limit of ${timeLimitS} s (--time-limit)`,
       )
     const window = quiet.find(
       (one) => at !== undefined && isBefore(at, one.at + one.for) && isBefore(one.at, end),
     )
     if (window !== undefined)
       throw new UsageError(
-        `${where}.at: active from ${at} to ${round(end)} s, which overlaps the quiet window from ${window.at} to ${round(window.at + window.for)} s`,
+        `${where}.at: active from ${at} to ${round(end)} s, ` +
+          `which overlaps the quiet window from ${window.at} to ${round(window.at + window.for)} s`,
       )
   }
 }

@@ -375,7 +375,9 @@ describe('a run that goes on', () => {
 test('a port that is in use is one clear line, and nothing is left', async () => {
   await expect(start({ port: reader.port })).rejects.toMatchObject({
     name: 'EnvironmentError',
-    message: `cannot listen on port ${reader.port} of 127.0.0.1: the port is in use; choose another with --port, or any free port with --port 0`,
+    message:
+      `cannot listen on port ${reader.port} of 127.0.0.1: the port is in use; choose another with --port, ` +
+      `or any free port with --port 0`,
   })
   await expect(start({ host: '203.0.113.7' })).rejects.toThrow(/does not have that address/)
 })

@@ -266,7 +266,8 @@ describe('a file', () => {
        import picomatch from 'picomatch'
        import { DefiniteError, type System } from 'schism'
        import { text } from './helper.ts'
-       export default { ${whole}, summary: new DefiniteError(text).message + picomatch.isMatch('a', '*') + join('a', import.meta.filename.slice(-9)) } as unknown as System`,
+       export default { ${whole}, summary: new DefiniteError(text).message + picomatch.isMatch('a', '*') +
+         join('a', import.meta.filename.slice(-9)) } as unknown as System`,
     )
     const { spec, system } = await resolved(`./${given}`)
     expect(system.summary).toBe('from a helpertruea/my-own.ts')

@@ -26,8 +26,10 @@ export const starts = {
   stdio: {
     summary: 'a Docker Compose file and a client program, in Python and in bash',
     next: [
-      "npx schism test --compose docker-compose.yml --service redis --client 'stdio:python3 client.py' --workload register --concurrency 5 --time-limit 20",
-      "npx schism test --compose docker-compose.yml --service redis --client 'stdio:bash client.sh' --workload read-write --concurrency 5 --time-limit 20",
+      "npx schism test --compose docker-compose.yml --service redis --client 'stdio:python3 client.py' " +
+        '--workload register --concurrency 5 --time-limit 20',
+      "npx schism test --compose docker-compose.yml --service redis --client 'stdio:bash client.sh' " +
+        '--workload read-write --concurrency 5 --time-limit 20',
     ],
   },
   simulation: {

@@ -166,7 +166,8 @@ const bundleGuest = async (text: string) => {
     return (await built.generate({ format: 'esm', codeSplitting: false, minify })).output[0]
   } catch (error) {
     throw new UsageError(
-      `--cluster vm: cannot bundle the system for the machine: ${stripVTControlCharacters(messageOf(error)).split('; ').slice(0, 2).join(' ')}`,
+      `--cluster vm: cannot bundle the system for the machine: ` +
+        `${stripVTControlCharacters(messageOf(error)).split('; ').slice(0, 2).join(' ')}`,
     )
   }
 }

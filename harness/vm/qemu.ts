@@ -99,7 +99,10 @@ export interface MachineFiles {
   readonly disks: readonly string[]
 }
 
-/** `boot` and `continue` write to the snapshot's files. `resume` gets private copies of the pages that it changes, so many can run at once. */
+/**
+ * `boot` and `continue` write to the snapshot's files. `resume` gets private copies of the pages that it changes, so many
+ * can run at once.
+ */
 export type Start = 'boot' | 'continue' | 'resume'
 
 const listArguments = ({ disks }: MachineFiles, start: Start): readonly string[] => {

@@ -153,7 +153,9 @@ describe('a ready-made client', () => {
     async (name, port) => {
       const { host, port: open } = target(cluster, name).node.endpoint(port)
       const judge = async (isolation: string): Promise<string> => {
-        const words = `test --hosts ${host}:${open} --client ${name} -w list-append --time-limit 4 --rate 1000 -o keys=3 --promise serializable`
+        const words =
+          `test --hosts ${host}:${open} --client ${name} -w list-append --time-limit 4 --rate 1000 -o keys=3 ` +
+          `--promise serializable`
         const schism = commandIn({
           cwd: mkdtempSync(join(tmpdir(), 'schism-hosts-')),
           env: servers[name].environment,

@@ -34,7 +34,9 @@ export default defineSystem({
   claims: () => ({
     lock: {
       model: 'linearizable',
-      says: '"Safety property: Mutual exclusion. At any given moment, only one client can hold a lock" (redis.io, Distributed Locks with Redis)',
+      says:
+        '"Safety property: Mutual exclusion. At any given moment, only one client can hold a lock" (redis.io, ' +
+        'Distributed Locks with Redis)',
     },
   }),
 })

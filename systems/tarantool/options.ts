@@ -5,7 +5,8 @@ export const tarantoolOptions = {
   reads: {
     type: 'choice',
     summary:
-      "primary: read from the primary; confirmed: also write, and so wait for earlier transactions; own: read from the client's own instance",
+      'primary: read from the primary; confirmed: also write, and so wait for earlier transactions; own: ' +
+      "read from the client's own instance",
     choices: ['primary', 'confirmed', 'own'],
     default: 'primary',
   },

@@ -21,7 +21,10 @@ export interface NpmPackage {
 export const npmDockerfile = (base: string, { name, digest = '' }: NpmPackage): string => {
   if (!/^(@[\w.-]+\/)?\w[\w.-]*@\d[\w.-]*$/.test(name))
     throw new UsageError(`image.npm: found ${name}, expected NAME@VERSION`)
-  return `FROM ${base}\n# ${name} ${digest}\nADD *.tgz /opt/\nRUN chmod -R a+rX /opt && find /opt/package -name lib -exec ldconfig -n {} +\n`
+  return (
+    `FROM ${base}\n# ${name} ${digest}\nADD *.tgz /opt/\nRUN chmod -R a+rX /opt ` +
+    `&& find /opt/package -name lib -exec ldconfig -n {} +\n`
+  )
 }
 
 /** The npm that came with this Node, which need not be in PATH. It knows the user's registry, proxy and token. */

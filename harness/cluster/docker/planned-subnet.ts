@@ -52,7 +52,8 @@ export const subnetOf = async (engine: Engine, asked: SubnetRequest): Promise<Su
           return any()
         }
         throw new EnvironmentError(
-          `subnet ${subnet.ipv4}, which the system names, is taken by ${taker?.name ?? 'this machine'}: stop what uses it (docker compose down)`,
+          `subnet ${subnet.ipv4}, which the system names, is taken by ${taker?.name ?? 'this machine'}: ` +
+            `stop what uses it (docker compose down)`,
         )
       }
       if (isFirst) request.progress(`subnet ${subnet.ipv4}: waiting for ${taker.name} to end`)

@@ -274,5 +274,8 @@ const lineOf = (
   const held = episodes.filter((one) => 'evidence' in one && one.evidence.held).length
   const slowest = Math.max(0, ...recoveriesMs)
   const said = problems.length === 0 ? 'ok' : problems.join('; ')
-  return `${nth + 1}  seed ${seed}  ${faults.join('+')}  ${held}/${episodes.length} episodes  writes after ${Math.round(slowest)} ms  ${said}`
+  return (
+    `${nth + 1}  seed ${seed}  ${faults.join('+')}  ${held}/${episodes.length} episodes  writes after ` +
+    `${Math.round(slowest)} ms  ${said}`
+  )
 }

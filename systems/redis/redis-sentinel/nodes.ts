@@ -87,7 +87,8 @@ const started = (program: string, conf: readonly string[]): NodeSpec => {
     argv: [
       'sh',
       '-c',
-      `[ -f ${own} ] || { cp ${initial} ${own}.new && mv ${own}.new ${own}; }; exec $(command -v valkey-${program} || command -v redis-${program}) ${own}`,
+      `[ -f ${own} ] || { cp ${initial} ${own}.new && mv ${own}.new ${own}; }; ` +
+        `exec $(command -v valkey-${program} || command -v redis-${program}) ${own}`,
     ],
     files: { [initial]: `${conf.join('\n')}\n` },
     dataFolder: DATA_FOLDER,

@@ -21,7 +21,9 @@ import { Server } from './server.ts'
 
 const claim = {
   model: 'linearizable',
-  says: '"strong consistency guarantees" (van Renesse and Schneider 2004, section 1), also with reads at every node (Terrace and Freedman 2009, section 2.3)',
+  says:
+    '"strong consistency guarantees" (van Renesse and Schneider 2004, section 1), ' +
+    'also with reads at every node (Terrace and Freedman 2009, section 2.3)',
 } as const
 
 const ready = async (cluster: Cluster): Promise<void> => {

@@ -21,7 +21,9 @@ const openClient = <C extends Call>() =>
 
 const claim = {
   model: 'linearizable',
-  says: '"changes made to a file or directory on one machine are immediately visible on all others" (Thekkath and others 1997, section 2.1)',
+  says:
+    '"changes made to a file or directory on one machine are immediately visible on all others" (Thekkath and ' +
+    'others 1997, section 2.1)',
 } as const
 
 export default defineReferenceSystem(import.meta.filename, bugs, {

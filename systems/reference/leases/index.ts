@@ -51,7 +51,10 @@ const PROGRESS_MS = 3000
 const claims: Readonly<Record<'set' | 'lock' | 'leader', Claim>> = {
   set: {
     model: 'linearizable',
-    says: '"the storage server [takes] an active role in checking tokens, and rejecting any writes on which the token has gone backwards" (Kleppmann 2016, "Making the lock safe with fencing")',
+    says:
+      '"the storage server [takes] an active role in checking tokens, ' +
+      'and rejecting any writes on which the token has gone backwards" (Kleppmann 2016, ' +
+      '"Making the lock safe with fencing")',
     progressMs: PROGRESS_MS,
   },
   lock: {

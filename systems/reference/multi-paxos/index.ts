@@ -34,7 +34,10 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     const progressMs = 2000 + 10 * electionMs
     const store = {
       model: 'linearizable',
-      says: '"To guarantee that all servers execute the same sequence of state machine commands, we implement a sequence of separate instances of the Paxos consensus algorithm", and reads are commands, too (Lamport 2001, section 3)',
+      says:
+        '"To guarantee that all servers execute the same sequence of state machine commands, ' +
+        'we implement a sequence of separate instances of the Paxos consensus algorithm", and reads are commands, ' +
+        'too (Lamport 2001, section 3)',
       progressMs,
     } as const
     const leader = {

@@ -1,6 +1,6 @@
 /**
- * PostgreSQL with streaming replication; by default 15, with Patroni 3.0. Patroni promotes a standby when the primary fails. Tests check whether
- * commits survive a fail-over, and what clients read from standbys.
+ * PostgreSQL with streaming replication; by default 15, with Patroni 3.0. Patroni promotes a standby when the primary fails.
+ * Tests check whether commits survive a fail-over, and what clients read from standbys.
  */
 
 import { type Claim, type Cluster, defineSystem } from '../../../harness/index.ts'

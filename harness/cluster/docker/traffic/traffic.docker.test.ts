@@ -207,9 +207,13 @@ describe('shaped links', () => {
 
   it('are cut from their connections on both sides', async () => {
     const server =
-      'use Socket; socket(L,AF_INET,SOCK_STREAM,0); bind(L,pack_sockaddr_in(7000,INADDR_ANY)); listen(L,5); accept(C,L); print defined sysread(C,my $b,1) ? "end" : "reset"'
+      'use Socket; socket(L,AF_INET,SOCK_STREAM,0); bind(L,pack_sockaddr_in(7000,INADDR_ANY)); listen(L,5); ' +
+      'accept(C,L); print defined sysread(C,my $b,1) ? "end" : "reset"'
     const address = cluster.nodes[1]!.address
-    const client = `use Socket; for (1..100) { socket(C,AF_INET,SOCK_STREAM,0); last if connect(C,pack_sockaddr_in(7000,inet_aton("${address}"))); select(undef,undef,undef,0.05) } print defined sysread(C,my $b,1) ? "end" : "reset"`
+    const client =
+      `use Socket; for (1..100) { socket(C,AF_INET,SOCK_STREAM,0); ` +
+      `last if connect(C,pack_sockaddr_in(7000,inet_aton("${address}"))); ` +
+      `select(undef,undef,undef,0.05) } print defined sysread(C,my $b,1) ? "end" : "reset"`
     const ends = Promise.all([
       cluster.exec('n2', ['perl', '-e', server]),
       cluster.exec('n1', ['perl', '-e', client]),
