@@ -1,8 +1,10 @@
 /**
- * Causal reverse: a transaction sees a write and misses another one that was acknowledged before the first was
- * invoked, although nothing is ever deleted. Strict serializability forbids it, serializability does not. For
- * histories in which every key is written at most once, from nil (Jepsen's `causal-reverse`, found in
- * CockroachDB). O(micro-operations · log).
+ * Finds causal reverse (Jepsen's `causal-reverse`, found in CockroachDB): a transaction sees a write but misses one that was
+ * acknowledged before that write was invoked. Strict serializability forbids this; serializability allows it.
+ *
+ * Example: w(x, 1) completes, then w(y, 1) is invoked, and a reader gets x = nil, y = 1.
+ *
+ * Every key must start as nil, be written at most once and never be deleted. O(micro-operations · log).
  */
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { type History, OK } from '../core/history/history.ts'
@@ -18,12 +20,15 @@ const most = 10
 
 interface Reverse {
   readonly reader: number
-  /** What was seen, and what had been acknowledged before that was invoked. */
+  /** Keys. The write of `missed` was acknowledged before the write of `seen` was invoked. */
   readonly seen: number
   readonly missed: number
 }
 
-/** Reads of all rows, each with the row that was acknowledged first among those it misses: if any proves a reverse, it does. */
+/**
+ * Converts plain reads and writes to transactions. Each read also gets a nil read of the earliest acknowledged row that it
+ * missed: if any missed row proves a causal reverse, that row does.
+ */
 const withMissed = (history: History, meter: Meter): History => {
   const written = [...history.operations()]
     .filter(({ invoke, outcome }) => invoke.f === 'write' && outcome === 'ok')
@@ -43,7 +48,10 @@ const withMissed = (history: History, meter: Meter): History => {
   })
 }
 
-/** The write seen that was invoked last, and the one missed that was acknowledged first: if any two prove it, these do. */
+/**
+ * Compares only the last invoked write that was seen with the first acknowledged write that was missed. If any pair proves a
+ * causal reverse, this pair does.
+ */
 const reverseIn = (
   transactions: Transactions,
   writer: ReadonlyMap<number, number>,

@@ -1,8 +1,8 @@
 /**
- * Rows that every write sets to the same value and that reads return together (Jepsen's `dirty-reads` of
- * Galera). Each value is written by one transaction. O(micro-operations).
- * - `dirty-read`: a value of a transaction that failed; not even read committed allows it.
- * - `inconsistent-read`: different values of rows that one transaction set together; read atomic forbids it.
+ * Jepsen's `dirty-reads` test of Galera: a write sets all rows to one unique value, and a read returns all rows.
+ * O(micro-operations).
+ * - `dirty-read`: a read returned a value from a failed transaction. Read committed forbids this.
+ * - `inconsistent-read`: rows that are written together were read with different values. Read atomic forbids this.
  */
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { FAIL, type History } from '../core/history/history.ts'
@@ -22,13 +22,13 @@ import { Writers } from './isolation/writers.ts'
 
 const most = 10
 
-/** A row that was read and the transaction whose value it showed, or NONE. */
+/** A read of one row, and the transaction that wrote the value (NONE if unknown). */
 interface Seen {
   readonly at: number
   readonly writer: number
 }
 
-/** Plain writes that set all rows to their value, and reads that list those of all rows. */
+/** Converts plain operations to transactions: a write sets every row, and a read returns the value of every row. */
 const withRows = (history: History): History => {
   let rows = 1
   for (const operation of history.operations())
@@ -42,7 +42,7 @@ const withRows = (history: History): History => {
   })
 }
 
-/** Who wrote each value, NONE where nobody can tell. */
+/** Maps a read to the transaction that wrote its value, or to NONE if there is no unique writer. */
 const writerOf = (
   { key, value, owner }: Transactions,
   writers: Writers,
@@ -54,7 +54,7 @@ const writerOf = (
   }
 }
 
-/** The first two rows that show different transactions although each of the two set both, or nobody did. */
+/** The first two rows that came from different writers although each writer set both rows. The initial state sets every row. */
 const differing = (
   { key, value }: Transactions,
   wrote: readonly Accesses['writes'][],

@@ -1,4 +1,4 @@
-/** Checkers whose transactions are known: long forks, write skew, dirty reads, causal reverse, growing lists. */
+/** Tests the checkers for fixed workloads: long fork, write skew, dirty read, causal reverse and monotonic. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
@@ -19,7 +19,7 @@ const numRuns = Number(process.env.SCHISM_RUNS ?? 2000)
 
 const of = (checker: Checker, one: History) => typesOf(checker(one, unlimited))
 
-/** A transaction that committed: what it read before it wrote, and wrote. */
+/** A committed transaction with its reads and the keys that it wrote. */
 interface Done {
   readonly start: number
   readonly end: number
@@ -46,7 +46,7 @@ const done = (one: History): readonly Done[] =>
 const pairs = <T>(all: readonly T[]): readonly (readonly [T, T])[] =>
   all.flatMap((one) => all.flatMap((other) => (one === other ? [] : [[one, other] as const])))
 
-/** Both ways on random histories: exactly those that the definition says. */
+/** Asserts on random histories that the checker reports `type` if and only if the definition holds. */
 const agrees = (checker: Checker, type: string, definition: (all: readonly Done[]) => boolean) =>
   fc.assert(
     fc.property(writtenOnceHistories, (one) => {
@@ -56,7 +56,7 @@ const agrees = (checker: Checker, type: string, definition: (all: readonly Done[
   )
 
 describe('long-fork', () => {
-  test('two reads that each miss what the other one saw', () => {
+  test('reports two reads that each miss a write that the other saw', () => {
     const one = history('wx1', 'wy1', 'rx1 ry', 'rx ry1')
     expect(longFork(one, unlimited)).toMatchObject({
       anomalies: [
@@ -71,16 +71,16 @@ describe('long-fork', () => {
     })
   })
 
-  test('reads one behind the other are fine, and so are groups of other keys', () => {
+  test('accepts reads that see the writes in the same order, and reads of different keys', () => {
     expect(of(longFork, history('wx1', 'wy1', 'rx1 ry', 'rx1 ry1', 'rx rz', 'ry rz'))).toEqual([])
   })
 
-  test('reads of one key alone are none that could fork', () => {
+  test('ignores reads of a single key', () => {
     const { stats } = longFork(history('wx1', 'wy1', 'rx1', 'rx1 ry1'), unlimited)
     expect(stats).toEqual({ reads: 1, forks: 0 })
   })
 
-  test('what is written twice leaves it unknown', () => {
+  test('is unknown if a key is written twice', () => {
     expect(longFork(history('wx1', 'wx2', 'rx1 ry', 'rx1 ry'), unlimited)).toMatchObject({
       reason: 'operation 0 and operation 2 both write x: expected every key once at most',
     })
@@ -102,7 +102,7 @@ describe('long-fork', () => {
 })
 
 describe('write-skew', () => {
-  test('two transactions that each miss what the other one writes', () => {
+  test("reports two transactions that each miss the other's write", () => {
     expect(writeSkew(concurrently('rx ry wx1', 'rx ry wy1'), unlimited)).toMatchObject({
       anomalies: [
         {
@@ -117,7 +117,7 @@ describe('write-skew', () => {
     })
   })
 
-  test('one after the other is fine', () => {
+  test('accepts the pair if one sees the other or fails', () => {
     expect(of(writeSkew, history('rx ry wx1', 'rx1 ry wy1'))).toEqual([])
     expect(of(writeSkew, history('rx ry wx1', fail('rx ry wy1')))).toEqual([])
   })
@@ -133,13 +133,13 @@ describe('write-skew', () => {
 })
 
 describe('dirty-read', () => {
-  test('a read of what a failed transaction wrote', () => {
+  test('reports a read of a failed write', () => {
     expect(dirtyReads(history(fail('wx1 wy1'), 'rx1 ry1'), unlimited)).toMatchObject({
       anomalies: [{ type: 'dirty-read', ops: [0, 2] }],
     })
   })
 
-  test('a read of rows from two transactions that set both', () => {
+  test('reports a read that mixes two transactions that both set both rows', () => {
     const one = history('wx1 wy1', 'wy2 wx2', 'ry2 rx1')
     expect(dirtyReads(one, unlimited)).toMatchObject({
       anomalies: [
@@ -154,21 +154,21 @@ describe('dirty-read', () => {
     expect(of(dirtyReads, history('wx1 wy1', 'rx1 ry'))).toEqual(['inconsistent-read'])
   })
 
-  test('rows that are not set together may differ', () => {
+  test('accepts different values in rows that were not written together', () => {
     expect(of(dirtyReads, history('wx1 wy1', 'wx2', 'rx2 ry1'))).toEqual([])
     expect(of(dirtyReads, history('wx1 wy1', 'wx2 wy2', 'rx2 ry2', 'rx1 ry1'))).toEqual([])
   })
 
-  test('what a transaction reads of its own writes is no row of another one', () => {
+  test("ignores a transaction's reads of its own writes", () => {
     expect(of(dirtyReads, history('wx1 wy1', 'wx2 rx2 ry1 wy2'))).toEqual([])
   })
 
-  test('rows that are set together may stand beside others', () => {
+  test('finds an inconsistent pair among unrelated rows', () => {
     const one = history('wx1 wy1', 'wx2 wy2', 'wz3', 'rz3 rx1 ry2')
     expect(of(dirtyReads, one)).toEqual(['inconsistent-read'])
   })
 
-  test('what is written twice leaves it unknown', () => {
+  test('is unknown if a value is written twice', () => {
     expect(dirtyReads(history('wx1', 'wx1', 'rx1'), unlimited)).toMatchObject({
       reason: 'operation 0 and operation 2 both write 1 to x: expected every value of a key once',
     })
@@ -200,7 +200,7 @@ describe('dirty-read', () => {
 })
 
 describe('causal-reverse', () => {
-  test('a later write seen without an earlier one', () => {
+  test('reports a read that sees a later write but misses an earlier one', () => {
     expect(causalReverse(history('wx1', 'wy1', 'rx ry1'), unlimited)).toMatchObject({
       anomalies: [
         {
@@ -214,7 +214,7 @@ describe('causal-reverse', () => {
     })
   })
 
-  test('writes that overlap, or are not known to have happened, have no order', () => {
+  test('does not order writes that overlap or have an unknown outcome', () => {
     expect(of(causalReverse, concurrently('wx1', 'wy1', 'rx ry1'))).toEqual([])
     expect(of(causalReverse, history(info('wx1'), 'wy1', 'rx ry1'))).toEqual([])
   })
@@ -236,7 +236,7 @@ describe('causal-reverse', () => {
 })
 
 describe('monotonic', () => {
-  test('a process that reads a shorter list', () => {
+  test('reports a process that reads a shorter list than before', () => {
     expect(monotonic(lists('ax1', by(1, 'rx1'), by(1, 'rx')), unlimited)).toMatchObject({
       anomalies: [
         {
@@ -248,20 +248,20 @@ describe('monotonic', () => {
     })
   })
 
-  test('reads of which each is behind the other one', () => {
+  test('reports two reads that are each ahead of the other on one key', () => {
     const one = lists('ax1', 'ay1', 'rx1 ry', 'rx ry1')
     expect(monotonic(one, unlimited)).toMatchObject({
       anomalies: [{ type: 'cyclic-reads', ops: [4, 6], edges: [{}, {}] }],
     })
   })
 
-  test('every read of a process is held against the longest before it', () => {
+  test('compares each read with the longest earlier read of its process', () => {
     const read = (text: string) => by(1, text)
     const one = lists('ax1', 'ax2', 'ax3', read('rx123'), read('rx1'), read('rx12'))
     expect(monotonic(one, unlimited)).toMatchObject({ stats: { 'non-monotonic-read': 2 } })
   })
 
-  test('reads of several processes may be stale', () => {
+  test('accepts a stale read by a different process', () => {
     expect(of(monotonic, lists('ax1', 'ay1', 'rx1 ry1', 'rx ry'))).toEqual([])
   })
 
@@ -281,7 +281,7 @@ describe('monotonic', () => {
         const shorter = (a: readonly number[], b: readonly number[]) =>
           a.some((one, at) => one < b[at]!)
         const all = reads.map(({ lengths }) => lengths)
-        // Of vectors of the same lists, a circle of them holds two that are behind each other.
+        // // All reads cover the same keys, so any cycle contains two reads that are each ahead of the other.
         const cyclic = pairs(all).some(([a, b]) => shorter(a, b) && shorter(b, a))
         expect(found.includes('cyclic-reads')).toBe(cyclic)
         const back = reads.some(({ process, lengths }, at) =>

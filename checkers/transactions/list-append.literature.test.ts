@@ -20,7 +20,7 @@ interface Case {
   readonly not: string
 }
 
-/** From Elle's list_append_test.clj where nothing else is said. */
+/** From Elle's list_append_test.clj, unless noted otherwise. */
 const cases: readonly Case[] = [
   {
     name: 'G0: a pure write cycle',

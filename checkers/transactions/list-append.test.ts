@@ -13,8 +13,8 @@ const { concurrent, oneByOne } = historiesOf('list-append')
 const judge = (history: History, level = 'strict-serializable') =>
   judged(listAppend(level)(history, unlimited))
 
-describe('what is shown of an anomaly', () => {
-  test('is a sentence with every reason, and edges between operations', () => {
+describe('an anomaly report', () => {
+  test('has a summary with a reason for each step, and edges between operations', () => {
     const { verdict } = judge(concurrent('ax1ay1', 'ax2ry', 'rx12'))
     if (verdict.valid !== false) throw new Error('a violation')
     expect(verdict.anomalies).toEqual([
@@ -44,7 +44,7 @@ describe('what is shown of an anomaly', () => {
     expect(verdict.stats).toMatchObject({ transactions: 3, 'G-single-item': 1 })
   })
 
-  test('is shown for ten anomalies of a type, and all are counted', () => {
+  test('describes at most ten anomalies of a type, but counts all of them', () => {
     const aborted = Array.from({ length: 12 }, () => 'rx1')
     const { verdict, types } = judge(concurrent(fail('ax1'), ...aborted))
     expect(types).toEqual(Array.from({ length: 10 }, () => 'G1a'))
@@ -53,10 +53,10 @@ describe('what is shown of an anomaly', () => {
 })
 
 /**
- * One long cycle with one anti-dependency among many with two (Elle's `unfindable-g-single`, on which its search ends by
- * its time limit): a ring of appends whose last transaction does not see what the first one did.
+ * Elle's `unfindable-g-single`, on which Elle's search times out: one long cycle with one anti-dependency, among many cycles
+ * with two. It is a ring of appends whose last transaction misses an append of the first.
  */
-test('a cycle that is hard to find', () => {
+test('finds a long G-single cycle among many cycles with two anti-dependencies', () => {
   const [length, noise] = [150, 10]
   const append = (key: string, element: number) => ['append', key, element]
   const upTo = (end: number): number[] => Array.from({ length: end }, (_, at) => at)
@@ -100,7 +100,7 @@ test('a cycle that is hard to find', () => {
   )
 })
 
-test('what was found before the limits end the search stays found', () => {
+test('an anomaly found before a timeout is still reported', () => {
   const history = concurrent('ax1ry1', 'ay1rx1', 'az1', 'rz1')
   const after = (polls: number): Verdict => {
     let left = polls
@@ -117,20 +117,20 @@ test('what was found before the limits end the search stays found', () => {
   expect(new Set(cut.map(({ valid }) => valid))).toEqual(new Set([false, 'unknown']))
 })
 
-describe('histories that tell less than they should', () => {
-  test('an empty one shows nothing', () => {
+describe('incomplete or ambiguous histories', () => {
+  test('an empty history is vacuous', () => {
     const stats = { transactions: 0 }
     expect(judge(concurrent()).verdict).toMatchObject({ valid: 'unknown', code: 'vacuous', stats })
   })
 
-  test('transactions that never ended may have happened', () => {
+  test('a transaction that never completed may or may not have committed', () => {
     const open: Txn = { text: 'ax1ay1', type: 'none' }
     expect(judge(concurrent(open, 'rx1ry1')).types).toEqual([])
     expect(judge(concurrent(open, 'rx1ry')).types).toEqual(['G-single-item'])
     expect(judge(concurrent(open, 'rxry')).types).toEqual([])
   })
 
-  test('a value that is appended twice leaves open what cannot be excluded', () => {
+  test('a value that is appended twice makes the verdict unknown', () => {
     const { verdict } = judge(concurrent('ax1', 'ax1', 'rx1'))
     expect(verdict).toMatchObject({
       valid: 'unknown',
@@ -141,14 +141,14 @@ describe('histories that tell less than they should', () => {
     })
   })
 
-  test('a value that is appended twice hides no other anomaly, and makes none', () => {
+  test('a value that is appended twice neither hides nor causes an anomaly', () => {
     expect(judge(concurrent('ax1', 'ax1', 'ay1rz', 'az1ry')).types).toEqual(['G2-item'])
     expect(judge(concurrent('ax1', 'ax1', 'rx11')).types).toEqual([])
     expect(judge(concurrent('ax1', fail('ax1'), 'rx1')).types).toEqual([])
     expect(judge(concurrent('ax1ry1', 'ax1', 'rx1ay1')).types).toEqual([])
   })
 
-  test('operations of another kind are none that can be judged', () => {
+  test('an unsupported micro-operation makes the verdict unknown', () => {
     const history = History.from([
       { type: 'invoke', process: 0, f: 'txn', value: [['inc', 'x', 1]] },
     ])
@@ -161,10 +161,10 @@ describe('histories that tell less than they should', () => {
   })
 })
 
-describe('appends that nobody read', () => {
+describe('unread appends to the same key', () => {
   const skew = concurrent('ryay1ax2', 'rxay3')
 
-  test('conflict: under snapshots one of two writers must have seen the other', () => {
+  test('conflict under snapshot isolation, where one writer must see the other', () => {
     expect(judge(skew, 'snapshot-isolation').types).toEqual(['G-single-item'])
     expect(judge(skew, 'parallel-snapshot-isolation').types).toEqual(['G-single-item'])
     expect(judge(skew, 'prefix').types).toEqual([])
@@ -182,14 +182,14 @@ describe('appends that nobody read', () => {
   })
 })
 
-test('the own append of a transaction does not hide what it saw and what it missed', () => {
+test("a fractured read is found even if the list ends with the reader's own append", () => {
   const history = concurrent('ax1ay2', 'ax3ryrx13')
   expect(judge(history, 'read-atomic').types).toEqual(['fractured-read'])
   expect(judge(history, 'read-committed').types).toEqual([])
   expect(judge(concurrent('ax1ay2', 'ax3ry2rx13'), 'read-atomic').types).toEqual([])
 })
 
-test('lists may begin with elements', () => {
+test('reads are checked against the initial elements of a list', () => {
   const at = (...txns: readonly string[]) =>
     judged(listAppend('serializable', { initials: { x: [8, 9] } })(oneByOne(...txns), unlimited))
       .types
@@ -198,7 +198,7 @@ test('lists may begin with elements', () => {
   expect(at('ax1ay1', 'rx89ry1')).toEqual(['G-single-item'])
 })
 
-test('the operations of an anomaly alone show it again', () => {
+test('the operations of an anomaly are enough to reproduce it', () => {
   fc.assert(
     fc.property(transactionalHistories('list-append', 7), (history) => {
       const { verdict, types } = judge(history)

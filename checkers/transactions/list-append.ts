@@ -1,8 +1,7 @@
 /**
- * `list-append`: transactions that append unique elements to lists and read whole lists (Kingsbury and Alvaro, Elle,
- * VLDB 2020). A list that was read tells the order of all that was appended to it, so that what transactions
- * depend on each other follows from the history alone. Only the order of appends that nobody read is left to the
- * search in `isolation/decide/`.
+ * `list-append`: transactions that append unique elements to lists and read whole lists (Kingsbury and Alvaro, Elle, VLDB
+ * 2020). A read reveals the order of all appends in the list, so the dependencies between transactions follow from the
+ * history alone. Only the order of unread appends is left to the search in `isolation/decide/`.
  */
 import type { Checker, CheckerPlugin, IsolationChoice } from '../core/checker.ts'
 import { dependenciesOf } from './isolation/append/dependencies.ts'
@@ -28,7 +27,7 @@ const find: Search['find'] = (transactions, tally, meter) => {
   findCycles(transactions, dependenciesOf(versions, meter), theory, tally, meter)
 }
 
-/** The checker at a level of isolation (`shared/isolation-lattice.ts`). */
+/** The checker for an isolation level from `shared/isolation-lattice.ts`. */
 export const listAppend = (level: string, choice: IsolationChoice = {}): Checker =>
   isolation('list-append', { find, knowsVersions: true }, level, choice)
 

@@ -1,8 +1,11 @@
 /**
- * Long forks: of two read-only transactions each saw a write that the other one missed, so that no order of the
- * writes explains both (Jepsen's `long-fork`). Parallel snapshot isolation allows it, snapshot isolation does
- * not. Every key must be written once: then, of the reads of the same keys sorted by the number of written
- * keys, each must contain the one before. O(reads · (keys + log reads)).
+ * Finds long forks (Jepsen's `long-fork`): two read-only transactions each see a write that the other misses, so no order of
+ * the writes explains both. Parallel snapshot isolation allows this; snapshot isolation does not.
+ *
+ * Example: T1 reads x = 1, y = nil, and T2 reads x = nil, y = 1.
+ *
+ * Every key must be written at most once. Sort the reads of the same keys by how many writes they saw. Without a fork, each
+ * read includes all writes of the previous one. O(reads · (keys + log reads)).
  */
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { appendTo } from '../core/maps.ts'
@@ -14,7 +17,7 @@ import { formatKey, indexesOf, operation } from './isolation/describe.ts'
 
 const most = 10
 
-/** A transaction that only read: which of its keys it saw written. */
+/** A read-only transaction. `seen` holds the keys that it read as non-nil. */
 interface Read {
   readonly one: number
   readonly keys: readonly number[]
@@ -39,7 +42,7 @@ const readsByKeys = (
 
 type Fork = readonly [one: Read, other: Read]
 
-/** Each read with the next larger one that does not hold all of it. */
+/** Sorts the reads by size and returns each adjacent pair in which the second misses a write that the first saw. */
 const forksOf = (reads: readonly Read[]): readonly Fork[] => {
   const bySize = reads.toSorted((a, b) => a.seen.size - b.seen.size)
   return bySize.slice(1).flatMap((other, place): readonly Fork[] => {

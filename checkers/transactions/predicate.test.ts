@@ -8,7 +8,7 @@ import { predicate, predicateAt } from './predicate.ts'
 const numRuns = Number(process.env.SCHISM_RUNS ?? 1000)
 
 describe('predicate', () => {
-  test('two inserts of which each must have found the other', () => {
+  test('reports two successful inserts for one key as G2', () => {
     const history = lines(
       ...['0 invoke insert@1 {"table":"a","row":2}', '1 invoke insert@1 {"table":"b","row":3}'],
       ...['0 ok insert@1 {"table":"a","row":2}', '1 ok insert@1 {"table":"b","row":3}'],
@@ -40,7 +40,7 @@ describe('predicate', () => {
     expect(['fail', 'info', 'ok'].map(judge).map(typesOf)).toEqual([['G1a'], [], []])
   })
 
-  test('many such inserts are told by two of them', () => {
+  test('names only two of many conflicting inserts', () => {
     const inserts = Array.from({ length: 5 }, (_, at) => `${at} invoke insert@1`)
     const history = lines(...inserts, ...inserts.map((one) => one.replace('invoke', 'ok')))
     expect(predicate(history, unlimited)).toMatchObject({
@@ -55,7 +55,7 @@ describe('predicate', () => {
     })
   })
 
-  test('a row that comes within a transaction', () => {
+  test('reports a row that appears within a transaction as a phantom', () => {
     const history = lines('0 invoke scan@1', '0 ok scan@1 [[],[2]]')
     expect(predicate(history, unlimited)).toMatchObject({
       anomalies: [
@@ -69,7 +69,7 @@ describe('predicate', () => {
     })
   })
 
-  test('what a level allows is counted', () => {
+  test('counts but does not report anomalies that the level allows', () => {
     const skew = lines(
       ...['0 invoke insert@1 {"table":"a","row":2}', '1 invoke insert@1 {"table":"b","row":3}'],
       ...['0 ok insert@1 {"table":"a","row":2}', '1 ok insert@1 {"table":"b","row":3}'],
@@ -83,7 +83,7 @@ describe('predicate', () => {
     expect(at('strict-serializable').map(({ valid }) => valid)).toEqual([false, false])
   })
 
-  test('what it cannot read', () => {
+  test('explains why a malformed scan cannot be checked', () => {
     expect(predicate(lines('0 invoke scan@1', '0 ok scan@1 [1]'), unlimited)).toMatchObject({
       reason: expect.stringContaining('value [1]: expected two lists of rows'),
     })

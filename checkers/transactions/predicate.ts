@@ -1,10 +1,11 @@
 /**
- * Predicate reads (Adya's G2 with predicates; Jepsen's `adya.g2`). `insert` inserts a row for a key unless two
- * tables already have one: two successful inserts for one key missed each other's row, which no serial order
- * allows (`G2`). `scan` reads the rows of a key twice in one transaction: a difference is a `phantom`, which
- * repeatable read in the SQL standard allows and snapshot isolation does not. A scan that finds the row of an
- * insert that failed is an aborted read (`G1a`), which read committed forbids. Anomalies that the level allows
- * are only counted. O(operations · rows).
+ * Checks predicate reads (Adya's G2 with predicates; Jepsen's `adya.g2`). `insert` adds a row for a key unless either of two
+ * tables already has one. `scan` reads the rows of a key twice in one transaction.
+ * - `G2`: two inserts for one key succeeded, so each missed the other's row. No serial order allows this.
+ * - `phantom`: the two reads of a scan differ. ANSI repeatable read allows this; snapshot isolation does not.
+ * - `G1a`: a scan returned the row of a failed insert. Read committed forbids this.
+ *
+ * G2 and phantoms are only counted if the level allows them. O(operations · rows).
  */
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
@@ -109,7 +110,7 @@ export const predicateAt = (level: string): Checker =>
       .slice(0, most)
       .map(([own, positions]) => describeSkew(history, own, positions))
     const stats = { keys: inserts.size, scans, G2: skews.length, phantom: phantoms.length }
-    // A phantom is a cycle of one anti-dependency: what was inserted is missed by the first answer and seen by the second.
+    // // A phantom is a G-single: the first read misses the insert (rw), and the second read sees it (wr).
     const told = [
       ...(forbids(level, 'G2') ? shown : []),
       ...(forbids(level, 'G-single') ? phantoms.slice(0, most) : []),

@@ -21,7 +21,7 @@ interface Case {
   readonly not: string
 }
 
-/** From Elle's rw_register_test.clj where nothing else is said. */
+/** From Elle's rw_register_test.clj, unless noted otherwise. */
 const cases: readonly Case[] = [
   {
     name: 'no order of two writes is known without a source',
@@ -159,7 +159,7 @@ const cases: readonly Case[] = [
   },
 ]
 
-/** Levels up to which a history is kept, and of the first that is broken the anomaly. */
+/** For each level: 'kept' if it holds, otherwise the anomaly types. */
 const levelsOf = (history: History, ...levels: readonly string[]) =>
   levels.map((level) => {
     const { types } = judged(rwRegister(level)(history, unlimited))
@@ -170,7 +170,7 @@ describe('a stale read', () => {
   const real = ['strong-read-committed', 'strong-snapshot-isolation', 'strict-serializable']
   const stale = ['kept', 'G-single-item-realtime', 'G-single-item-realtime']
 
-  test('breaks the levels that promise real time, and no other', () => {
+  test('violates strong snapshot isolation and strict serializability, but not serializability', () => {
     const history = oneByOne(by(0, 'wx1'), by(0, 'wx2'), by(1, 'rx1'))
     expect(levelsOf(history, ...real)).toEqual(stale)
     expect(levelsOf(history, 'strong-session-serializable', 'serializable')).toEqual([
@@ -180,13 +180,13 @@ describe('a stale read', () => {
     expect(linearizable(multiRegister)(history, unlimited).valid).toBe(false)
   })
 
-  test('of the own session breaks the levels with sessions, and not serializability', () => {
+  test('within one session violates the session levels, but not serializability', () => {
     const history = oneByOne(by(0, 'wx1'), by(0, 'wx2'), by(0, 'rx1'))
     expect(levelsOf(history, 'causal', 'strong-session-serializable')).not.toContain('kept')
     expect(levelsOf(history, 'serializable')).toEqual(['kept'])
   })
 
-  test('is found when only later reads tell the order of two writes', () => {
+  test('is found when only later reads reveal the order of two writes', () => {
     const writes = [...concurrent('wx1', 'wx2')]
     const reads = [...oneByOne(by(2, 'rx1'), by(3, 'rx2'), by(4, 'rx1'))]
     const history = History.from(
@@ -195,7 +195,7 @@ describe('a stale read', () => {
     expect(levelsOf(history, ...real)).toEqual(stale)
   })
 
-  test('is found in a long history, with the few transactions that show it', () => {
+  test('is found in a long history, with a proof of three transactions', () => {
     const writes = Array.from({ length: 2000 }, (_, at) => by(at % 5, `wx${at + 1}`))
     expect(levelsOf(oneByOne(...writes, by(9, 'rx2000')), ...real)).toEqual([
       'kept',
@@ -209,7 +209,7 @@ describe('a stale read', () => {
   })
 })
 
-test('registers may begin with something, each in its own way', () => {
+test('reads are checked against default and per-key initial values', () => {
   const initials = { initial: 0, initials: { y: 7 } }
   const at = (...txns: readonly string[]) =>
     judged(rwRegister('serializable', [], initials)(oneByOne(...txns), unlimited)).types

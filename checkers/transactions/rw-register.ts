@@ -1,7 +1,7 @@
 /**
- * `rw-register`: transactions that read and write registers (Kingsbury and Alvaro, Elle, VLDB 2020). This file finds the
- * cycles of dependencies that are certain: those of reads, and those of the chosen sources for the order of versions.
- * Where that order is open, `isolation/decide/` searches for one.
+ * `rw-register`: transactions that read and write registers (Kingsbury and Alvaro, Elle, VLDB 2020). This file finds cycles
+ * among the known dependencies, which come from reads and from the chosen sources of version order. If the version order is
+ * still open, `isolation/decide/` searches for one.
  */
 import type { Checker, CheckerPlugin, IsolationChoice } from '../core/checker.ts'
 import type { Tally } from './isolation/anomaly-tally.ts'
@@ -52,8 +52,9 @@ const addContradiction = (
   })
 
 /**
- * The checker at a level of isolation, with sources for the order of the values of a register.
- * @param choice what the registers begin with, and which anomalies are tolerated
+ * The checker for an isolation level.
+ * @param chosen the sources from which to infer the version order
+ * @param choice the initial values and the tolerated anomalies
  */
 export const rwRegister = (
   level: string,

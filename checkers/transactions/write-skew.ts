@@ -1,8 +1,11 @@
 /**
- * Write skew (Berenson et al., SIGMOD 1995; A5B, Adya's G2-item): two transactions each read what the other one
- * writes before it is written, and write something else. Snapshot isolation allows it, serializability does
- * not. For histories in which every key is written at most once,
- * from nil: a transaction that reads nil precedes the writer. O(micro-operations).
+ * Finds write skew (A5B in Berenson et al., SIGMOD 1995; Adya's G2-item): two transactions write different keys, and each
+ * misses the other's write. Snapshot isolation allows this; serializability does not.
+ *
+ * Example: T1 reads y = nil and writes x; T2 reads x = nil and writes y.
+ *
+ * Every key must start as nil and be written at most once, so a transaction that reads nil precedes the key's writer.
+ * O(micro-operations).
  */
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
@@ -15,7 +18,7 @@ const most = 10
 interface Skew {
   readonly one: Accesses
   readonly other: Accesses
-  /** The key that `one` wrote and `other` did not see, and the other way round. */
+  /** Keys: `one` wrote `written`, which `other` missed, and `other` wrote `read`, which `one` missed. */
   readonly written: number
   readonly read: number
 }

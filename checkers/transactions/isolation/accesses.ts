@@ -1,12 +1,12 @@
-/** What a transaction did with each key, for checkers that know what their transactions look like. */
+/** The read and write sets of each transaction, for checkers of workloads with a fixed transaction shape. */
 import { FAIL, OK } from '../../core/history/history.ts'
 import { READ, type Transactions } from './columns.ts'
 import { formatKey, operation } from './describe.ts'
 
 export interface Accesses {
-  /** Its number. */
+  /** The transaction's number. */
   readonly one: number
-  /** The micro-operation that first read each key before the transaction wrote it; none where nobody knows what it read. */
+  /** By key: the first read, unless the transaction wrote the key before it. Empty unless the transaction is ok. */
   readonly reads: ReadonlyMap<number, number>
   /** The micro-operation that last wrote each key. */
   readonly writes: ReadonlyMap<number, number>
@@ -26,18 +26,18 @@ export function* accesses(transactions: Transactions): Iterable<Accesses> {
   }
 }
 
-/** Why nothing in the history can be wrong, where no transaction read anything that is known. O(micro-operations) */
+/** The reason why the check is vacuous, if no ok transaction has a read. O(micro-operations) */
 export const unread = ({ size, first, end, kind, outcome }: Transactions): string | undefined => {
   for (let one = 0; one < size; one++)
     if (outcome[one] === OK && kind.subarray(first[one], end[one]).includes(READ)) return undefined
   return 'no read completed'
 }
 
-/** Who wrote each key, where every key is written once at most. */
+/** The writer of each key, for histories that write every key at most once. */
 export interface Once {
   /** The transaction that wrote each key, if it did not fail. */
   readonly writer: ReadonlyMap<number, number>
-  /** Why nothing can be said, where a key was written by more than one. */
+  /** Set if several transactions wrote one key, which makes the verdict unknown. */
   readonly doubt: string | undefined
 }
 

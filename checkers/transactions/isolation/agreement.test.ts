@@ -1,4 +1,4 @@
-/** Every level of isolation against its definition, on small random histories, and what its violations show. */
+/** Compares the isolation levels with their definitions on small random histories, and checks the proofs of violations. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
@@ -47,7 +47,7 @@ const broken = ({ stats = {} }: Verdict): ReadonlySet<string> =>
 
 type Step = readonly [f: string, key: string, value: unknown]
 
-/** The same history of keys that begin with something: most of what was read holds it. */
+/** Rewrites the history for keys with initial values. Most reads are adjusted to match, and a few are left wrong. */
 const begunWith = (history: History, initial: Initial): History =>
   History.from(
     [...history].map(({ process, type, f, value }, at): EventInput => {
@@ -83,12 +83,12 @@ describe.each(types)('%s', (type) => {
           const found = broken(verdict)
           const differs = Object.entries(levels).filter(
             ([, [kind, given]], at) =>
-              // The definitions are slow: of each history some levels are compared.
+              // // The definitions are slow, so each history is compared on a third of the levels.
               (at + history.length) % 3 === 0 &&
               found.has(names[at]!) === keeps(history, { kind, given }, initial),
           )
           expect(differs).toEqual([])
-          // Where nothing was read every level holds, and nothing was judged.
+          // // Without reads, every level holds, but the verdict is vacuous.
           const isVacuous = verdict.valid === 'unknown' && verdict.code === 'vacuous'
           expect(isVacuous || verdict.valid).toBe(!found.has(asked))
         },
@@ -97,13 +97,13 @@ describe.each(types)('%s', (type) => {
     )
   })
 
-  test('shows what breaks the level on its own, and no transaction that it does not need', () => {
+  test('the operations of an anomaly violate the level on their own', () => {
     fc.assert(
       fc.property(transactionalHistories(type, 6), fc.constantFrom(...names), (history, level) => {
         const verdict = checkers[type](level)(history, unlimited)
         if (verdict.valid !== false) return
         for (const { type: name, ops } of verdict.anomalies) {
-          // What nobody wrote, or a failed transaction, is seen by a single read.
+          // // Skip anomalies that need no cycle, such as garbage and aborted reads.
           if (!/^(G0|G1c|G2|G-|observed|fractured|causality|long)/.test(name)) continue
           const [kind, given] = levels[level]!
           expect(keeps(only(history, ops), { kind, given })).toBe(false)
@@ -114,7 +114,7 @@ describe.each(types)('%s', (type) => {
   })
 })
 
-test('what keeps a level keeps all that it implies, and is never unknown there', () => {
+test('a history that is valid at a level is valid at every weaker level', () => {
   fc.assert(
     fc.property(fc.constantFrom(...types), fc.nat(), (type, pick) => {
       const [history] = fc.sample(transactionalHistories(type, 7), { seed: pick, numRuns: 1 })

@@ -1,4 +1,4 @@
-/** Anomalies by type: all are counted, the first few of each type are described. */
+/** Counts all anomalies by type, and keeps a description of the first few of each type. */
 import type { Anomaly } from '../../core/checker.ts'
 
 const SHOWN = 10
@@ -24,7 +24,7 @@ export class Tally {
     return this.counts.get(type) ?? 0
   }
 
-  /** The types found, in the order in which they were, with how many there are of each. */
+  /** The count of each type, in order of discovery. */
   get found(): ReadonlyMap<string, number> {
     return this.counts
   }

@@ -1,4 +1,4 @@
-/** A few transactions are judged among many others, on other keys or behind them, as they are alone. */
+/** A few transactions must get the same verdict alone as in a long history of unrelated transactions. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../core/checker.ts'
@@ -17,7 +17,7 @@ const checkers: Readonly<Record<DataType, (level: string) => Checker>> = {
   'rw-register': rwRegister,
 }
 
-/** The history, then 1,100 transactions on another key, of which the first one writes to some of its keys as well. */
+/** Appends 1,100 transactions on another key to the history. The first of them also writes `keys`. */
 const amongOthers = (history: History, type: DataType, keys: readonly string[] = []) => {
   const f = type === 'list-append' ? 'append' : 'w'
   const others = Array.from({ length: 1100 }, (_, at): EventInput[] => {
@@ -48,8 +48,8 @@ describe.each(Object.keys(checkers) as DataType[])('%s', (type) => {
   const broken = (history: History, level: string): string =>
     String(checkers[type](level)(history, unlimited).stats?.not)
 
-  test('breaks the same levels among others on other keys', () => {
-    // What breaks a weaker level is found at any length.
+  test('violates the same levels when transactions on other keys are added', () => {
+    // // Violations of weaker levels are found at any history length, so they are not interesting here.
     const subtle = transactionalHistories(type, 5).filter((history) =>
       /^(consistent-view|repeatable-read|prefix|snapshot|serializable)/.test(
         broken(history, 'serializable'),
@@ -64,7 +64,7 @@ describe.each(Object.keys(checkers) as DataType[])('%s', (type) => {
   })
 })
 
-test.each(kinds)('a version that nobody may have overwritten, among others %s', (_, keys) => {
+test.each(kinds)('a G-single is found among many other transactions %s', (_, keys) => {
   const history = historiesOf('rw-register').oneByOne('wx1wy1', 'rywy2', 'rx1ry2')
   for (const level of ['serializable', 'snapshot-isolation'])
     expect(

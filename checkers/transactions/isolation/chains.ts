@@ -1,12 +1,9 @@
-/**
- * How the micro-operations of one transaction on one key follow each other, for all transactions at once: what
- * came before each, and which writes a later one of the same transaction replaced or was added to.
- */
+/** Links each micro-operation to the previous one of the same transaction and key, and marks intermediate writes. */
 import { NONE } from '../../core/history/typed-arrays.ts'
 import { READ, type Transactions } from './columns.ts'
 
 export interface Chains {
-  /** The micro-operation before each one, of the same transaction and key, or NONE. */
+  /** By micro-operation: the previous one of the same transaction and key, or NONE. */
   readonly previous: Int32Array
   /** 1 for a write that is not the last one of its transaction to its key. */
   readonly intermediate: Uint8Array
@@ -22,7 +19,7 @@ export const chainsOf = ({ size, first, end, kind, key, owner, keys }: Transacti
     const from = first[one]!
     for (let at = from; at < end[one]!; at++) {
       const place = key[at]!
-      // What is left of another transaction lies outside this one's range.
+      // // An entry left by another transaction is outside this transaction's range, so the arrays need no reset.
       const before = last[place]!
       if (before >= from && before < at) previous[at] = before
       last[place] = at

@@ -1,12 +1,11 @@
 /**
- * Checks transactions at an isolation level, and says where the history stands among all levels. Three searches share
- * the work:
+ * Checks a history at one isolation level, and reports which other levels it satisfies. Three searches share the work:
  *
- * 1. `decide/` searches for an order of commits. If it finds a strictly serializable one, nothing else is needed.
- * 2. The data type's own search finds wrong reads and cycles of certain dependencies, as Elle does.
+ * 1. `decide/` searches for a commit order. If it finds a strictly serializable one, nothing else is needed.
+ * 2. The data type's own search finds invalid reads and cycles of known dependencies, as Elle does.
  * 3. `weak/` decides the levels up to causal consistency in polynomial time.
  *
- * The level that was asked for is decided first. A level is valid only if it is proven, or implied by one that is.
+ * The requested level is decided first. A level is valid only if it is proven, or implied by a proven level.
  */
 import type { Checker, CheckerPlugin, IsolationChoice, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -34,18 +33,18 @@ import { checkTolerating, tolerable } from './tolerate.ts'
 import { findWeak, weakLevels } from './weak/find.ts'
 import { Writers } from './writers.ts'
 
-/** The search for the wrong reads and the cycles of a data type. */
+/** A data type's search for invalid reads and dependency cycles. */
 export interface Search {
-  /** Puts them into the tally. @throws OutOfLimits */
+  /** Adds the anomalies to the tally. @throws OutOfLimits */
   readonly find: (transactions: Transactions, tally: Tally, meter: Meter) => void
-  /** Whether it knows the order of versions, and so is worth running where the level is proven already. */
+  /** Whether it infers a version order. If so, it runs even if the requested level can be proven without it. */
   readonly knowsVersions: boolean
 }
 
 /** The levels that the search for wrong reads and cycles decides, if values are unique. */
 const CYCLE_LEVELS = ['strong-read-committed', 'cursor-stability']
 
-/** The steps beyond linear time that the levels share which nobody asked for. About a second. */
+/** The budget beyond linear time that all levels other than the requested one share. About a second. */
 const SPARE_STEPS = 60_000_000
 
 /** The checker of a data type at a level of the lattice. */
@@ -66,7 +65,7 @@ export const isolation = (
       : checkTolerating(whole, level, tolerate, check)
   })
 
-/** How a plug-in offers its levels. @param sources from what it may infer the order of versions */
+/** Builds the `isolation` field of a plug-in. @param sources the supported sources of version order */
 export const isolationAt = <S extends string>(
   type: DataType,
   sources: readonly S[],
@@ -85,19 +84,19 @@ export const isolationAt = <S extends string>(
 class Check {
   private readonly transactions: Transactions
   private readonly scans: readonly Scan[]
-  /** What the three searches have found, the most precise first. */
+  /** The anomalies of the three searches, most precise first. Only the first tally that violates the level is reported. */
   private readonly cycles: Tally
   private readonly weak = new Tally()
   private readonly orders = new Tally()
-  /** The levels whose anomalies the searches 2 and 3 have looked for to the end. */
+  /** The levels for which searches 2 and 3 ran to completion. */
   private readonly searched = new Set<string>()
   private decider: Decider | undefined
-  /** Why the searches 2 and 3 may miss anomalies. */
+  /** Why searches 2 and 3 may miss anomalies. */
   private blindSpot: Doubt | undefined
-  /** Why the limits ended the check. */
+  /** Set if a time or memory limit ended the check. */
   private ended: string | undefined
   private hasJudgedReads = false
-  /** The user has chosen sources for the order of versions, which cannot be applied to every read. */
+  /** The user chose sources of version order, but they cannot be applied to every read. */
   private lacksVersions = false
   private spareSteps = SPARE_STEPS
 
@@ -108,7 +107,7 @@ class Check {
     choice: IsolationChoice,
     private readonly meter: Meter,
   ) {
-    // Each tolerated anomaly that is not described costs another round.
+    // // With `tolerate`, describe every anomaly: those left out would cost another round of checking.
     this.cycles = new Tally(choice.tolerate && Number.POSITIVE_INFINITY)
     const rows =
       type === 'rw-register' ? readRows(history, Object.keys(choice.initials ?? {})) : undefined
@@ -126,7 +125,7 @@ class Check {
   /** @param placesHistory whether to decide the other levels as well */
   run(search: Search, placesHistory: boolean): Verdict {
     try {
-      // Scans are costly to prepare, and a wrong read should not wait for that.
+      // // Scans are expensive to prepare, so look for invalid reads and cycles first.
       if (this.scans.length > 0) this.findCycles(search)
       this.prepare()
       const { hasRealTime } = this.transactions.history
@@ -186,7 +185,7 @@ class Check {
   }
 
   private decideOthers(): void {
-    // For registers, the search without a given order decides the levels with one as well.
+    // // For registers, start without session or real-time order: that search also decides the variants that have one.
     const first = [...levels].filter(
       ([, { given }]) => given === NO_ORDER && this.type === 'rw-register',
     )

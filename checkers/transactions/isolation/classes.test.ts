@@ -1,4 +1,4 @@
-/** The classes of a component, and the shortest cycle of each, against a list of all cycles of small graphs. */
+/** Compares `classesOf` with a brute-force enumeration of all cycles in small graphs. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { cyclicComponents } from '../../shared/components.ts'
@@ -23,12 +23,12 @@ const edges = fc
     }),
     { maxLength: 12, selector: ({ from, to, relation }) => `${from} ${to} ${relation}` },
   )
-  // Processes and time never go back.
+  // // Process and real-time edges always point forwards.
   .map((all) =>
     all.filter(({ from, to, relation }) => (relation >= PROCESS ? from < to : from !== to)),
   )
 
-/** All cycles through each node at most once. */
+/** All simple cycles. */
 const cyclesOf = (all: readonly Edge[]): readonly (readonly Edge[])[] => {
   const found: (readonly Edge[])[] = []
   const follow = (path: readonly Edge[]): void => {
@@ -56,7 +56,10 @@ const classOf = (cycle: readonly Edge[]): string => {
 }
 
 const orders = ['', '-process', '-realtime']
-/** What suppresses each class, with as many orders or fewer; of itself with fewer. */
+/**
+ * The classes that suppress each class if they use the same extra orders or fewer. A class also suppresses its own variants
+ * with more orders.
+ */
 const implying: Readonly<Record<string, readonly string[]>> = {
   G0: [],
   G1c: ['G0'],
@@ -82,7 +85,7 @@ const expected = (all: readonly Edge[]): ReadonlyMap<string, number> => {
   return new Map(kept)
 }
 
-test('are all there is, each with its shortest cycle', () => {
+test('finds every cycle class that is not suppressed, each with its shortest cycle', () => {
   fc.assert(
     fc.property(edges, (all) => {
       const list = new Edges(NODES)

@@ -1,8 +1,18 @@
 /**
- * Finds which classes of cycles a strongly connected component of transactions has, each with an example (Adya
- * 1999; Elle, Kingsbury and Alvaro 2020). Components of parts of the graph answer that in linear time: a cycle of
- * dependencies, one without adjacent anti-dependencies, any cycle. A class suppresses those that it implies in the
- * same component. Only the search for the shortest cycle has a budget; beyond it a longer cycle is shown.
+ * Finds the classes of cycles in a strongly connected component of the dependency graph, with one example of each (Adya
+ * 1999; Elle, Kingsbury and Alvaro 2020).
+ *
+ * Instead of enumerating cycles, it computes the strongly connected components of subgraphs:
+ * - G0: a ww edge stays inside a component of the ww edges.
+ * - G1c: a wr edge stays inside a component of the ww and wr edges.
+ * - G-single: ww and wr edges lead from the target of an rw edge back to its source (`closing-edges.ts`).
+ * - G-nonadjacent: an rw edge is on a cycle in which no two rw edges are adjacent.
+ * - G2: an rw edge is on any cycle.
+ *
+ * It repeats this with process edges, then with real-time edges. A class suppresses the classes that it implies. Example: T1
+ * -ww-> T2 -rw-> T1 is reported as G-single-item, and not also as G2-item.
+ *
+ * Each pass over components is linear. The search for the shortest example has a budget; beyond it, a longer cycle is shown.
  */
 import { type Components, components, isCyclic } from '../../shared/components.ts'
 import { type Digraph, digraph, Edges } from '../../shared/graph.ts'
@@ -13,23 +23,23 @@ import { isSimple, Paths, type Rules, type Step } from './paths.ts'
 
 export interface Cycle {
   readonly type: string
-  /** Empty when no cycle was asked for. */
+  /** Empty if no example was requested. */
   readonly steps: readonly Step[]
 }
 
-/** Orders that a class may add to the dependencies, and what is added to its name. */
+/** The extra orders that a class may use, and the suffix that each adds to its name. */
 const orders = [
   { suffix: '', order: 0, newest: 0 },
   { suffix: '-process', order: PROCESS, newest: PROCESS },
   { suffix: '-realtime', order: PROCESS | REALTIME, newest: REALTIME },
 ]
 
-/** Edges that may be looked at for a shorter cycle once there is one. */
+/** How many edges to visit in search of a shorter cycle once a cycle is known. */
 const BUDGET = 400_000
 
 /**
- * The classes of a component, the worst first. @param wanted whether a cycle of a class is to be shown
- * O(nodes + edges), and what the cycles cost
+ * The cycle classes of a component, worst first. O(nodes + edges), plus the searches for cycles.
+ * @param wanted whether to find an example of a class
  */
 export const classesOf = (graph: Digraph, wanted: (type: string) => boolean): readonly Cycle[] =>
   new Classes(graph, wanted).all()
@@ -37,7 +47,7 @@ export const classesOf = (graph: Digraph, wanted: (type: string) => boolean): re
 class Classes {
   private readonly cycles: Cycle[] = []
   private readonly paths: Paths
-  /** What was found, with these orders or fewer. */
+  /** The classes found so far, with the current extra orders or fewer. */
   private writes = false
   private dependencies = false
   private single = false
@@ -101,7 +111,7 @@ class Classes {
     this.show(`G2-item${suffix}`, every, relations)
   }
 
-  /** Edges of a relation that stay in their component. */
+  /** The edges of a relation whose two ends are in the same component. */
   private within({ of }: Components, relation: number): readonly number[] {
     const { size, offset, to, relation: relations } = this.graph
     const found: number[] = []
@@ -111,7 +121,10 @@ class Classes {
     return found
   }
 
-  /** Anti-dependencies on closed walks without adjacent ones. */
+  /**
+   * The rw edges on closed walks without adjacent rw edges. Each node is split in two: an rw edge leads to the second copy,
+   * which has no outgoing rw edges.
+   */
   private apart(relations: number): readonly number[] {
     const { size, offset, to, relation } = this.graph
     const edges = new Edges(size * 2)
@@ -135,8 +148,8 @@ class Classes {
   }
 
   /**
-   * Whether one of the closed walks is a cycle through each transaction once: always where the dependencies
-   * alone have no cycle, which would be worse and part of the walk.
+   * Whether such a closed walk is a simple cycle. One always is if the graph has no cycle without rw edges; otherwise the
+   * walk may pass through that cycle, which is a worse anomaly.
    */
   private simple(edges: readonly number[], relations: number, along: Components): boolean {
     if (!isCyclic(along)) return true
@@ -155,7 +168,7 @@ class Classes {
     this.cycles.push({ type, steps })
   }
 
-  /** The shortest cycle through one of some edges, as far as the budget goes. */
+  /** The shortest cycle through any of the edges that can be found within the budget. */
   private shortest(edges: readonly number[], rules: Rules): readonly Step[] | undefined {
     const { paths } = this
     const least = rules.adjacent ? 2 : 4
@@ -169,7 +182,7 @@ class Classes {
     return best
   }
 
-  /** The node that an edge begins at. */
+  /** The source node of an edge. */
   private beginning(edge: number): number {
     const { offset, size } = this.graph
     return binarySearch(0, size, (node) => offset[node + 1]! > edge)

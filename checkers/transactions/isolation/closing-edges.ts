@@ -1,6 +1,9 @@
 /**
- * Finds the anti-dependencies that close a cycle with dependencies alone (Adya's G-single): 32 edges at once, in
- * one pass over the components in topological order.
+ * Finds the rw edges that form a cycle with dependency edges alone (Adya's G-single).
+ *
+ * An edge a -rw-> b does so if dependencies lead from b to a. These reachability queries run 32 at a time: each gets one
+ * bit, which is set at b's component and propagated in topological order. For example, with b -ww-> c -wr-> a the bit moves
+ * from b to c to a, so the edge closes a cycle. Each batch takes O(nodes + edges).
  */
 import type { Components } from '../../shared/components.ts'
 import type { Digraph } from '../../shared/graph.ts'
@@ -8,10 +11,9 @@ import type { Digraph } from '../../shared/graph.ts'
 const AT_ONCE = 32
 
 /**
- * The places among the edges of those that close a cycle: all of them, or some when it was ended.
- * @param edges by their beginnings and ends
- * @param along the components of the graph along these relations
- * @param most edges that may be looked at once one that closes a cycle is known
+ * The indexes in `edges` of the edges that close a cycle. If the budget runs out, it returns only some of them.
+ * @param along the strongly connected components of the graph restricted to `relations`
+ * @param most how many edges to visit once a closing edge is known
  */
 export const returning = (
   graph: Digraph,
@@ -49,7 +51,7 @@ export const returning = (
   return closing
 }
 
-/** Marks every component that the ends of some edges lead to; how many edges it looked at. */
+/** Sets bit i on the components reachable from the target of edge i. @returns the number of edges visited */
 const spread = (
   { offset, to, relation }: Digraph,
   { of, nodes, start }: Components,

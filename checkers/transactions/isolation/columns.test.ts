@@ -70,7 +70,7 @@ describe('columns', () => {
     expect(columns.length[short]).toBe(1)
   })
 
-  test('tell who wrote a value', () => {
+  test('let Writers find the write of each value', () => {
     const writers = new Writers(columns)
     const [x, two] = [columns.key[columns.first[0]!]!, columns.value[columns.first[1]!]!]
     expect(writers.of(x, 1)).toBe(columns.first[0])
@@ -80,7 +80,7 @@ describe('columns', () => {
   })
 })
 
-test('a value that is written twice is told', () => {
+test('a value that is written twice is listed as a duplicate', () => {
   const writing = [['w', 'x', 1]]
   const columns = columnsOf('rw-register', txn('invoke', 0, writing), txn('invoke', 1, writing))
   const writers = new Writers(columns)
@@ -89,7 +89,7 @@ test('a value that is written twice is told', () => {
   expect(columns.value[columns.first[0]!]).not.toBe(NULL_CODE)
 })
 
-describe('what is no transaction of the data type is refused in one line', () => {
+describe('an operation that is not a transaction of the data type is rejected with a reason', () => {
   const refused: readonly (readonly [DataType, EventInput[], string])[] = [
     ['list-append', [txn('invoke', 0, null)], 'operation 0: value null: expected micro-operations'],
     ['list-append', [{ type: 'invoke', process: 0, f: 'read', value: null }], 'f "read": expected'],

@@ -1,7 +1,7 @@
 /**
- * The transactions of a history in columns: one entry for each transaction, in the order of the invocations, and
- * one for each micro-operation. The micro-operations of a transaction are a range: those of its completion if it
- * is ok, else those of its invocation, whose reads tell nothing.
+ * The transactions of a history as columns: one row per transaction, in invocation order, and one per micro-operation. Each
+ * transaction owns a range of micro-operations. They come from its completion if it is ok, and otherwise from its
+ * invocation, where reads have no values.
  */
 
 import { NULL_CODE } from '../../core/history/elements.ts'
@@ -39,15 +39,15 @@ const OTHER = 255
 
 export interface Transactions {
   readonly history: History
-  /** How many transactions there are. */
+  /** The number of transactions. */
   readonly size: number
   /** Positions of the events in the history; `completed` may be NONE. */
   readonly invoked: Int32Array
   readonly completed: Int32Array
   readonly process: Int32Array
-  /** OK, FAIL or INFO: it may have happened or not. */
+  /** OK, FAIL, or INFO if the outcome is unknown. */
   readonly outcome: Uint8Array
-  /** The first micro-operation of each transaction, and behind its last one. */
+  /** A transaction's micro-operations are the range [first, end). */
   readonly first: Int32Array
   readonly end: Int32Array
 
@@ -55,17 +55,17 @@ export interface Transactions {
   readonly kind: Uint8Array
   /** A number below `keys`. */
   readonly key: Int32Array
-  /** The code of what was written or read, NULL_CODE for null; of a list that was read, its spine. */
+  /** The code of the value written or read (NULL_CODE for null). For a list read, its spine: see `core/history/lists.ts`. */
   readonly value: Int32Array
   /** The length of a list, or SCALAR. */
   readonly length: Int32Array
   /** The transaction of each micro-operation, or NONE. */
   readonly owner: Int32Array
-  /** How many keys there are. */
+  /** The number of keys. */
   readonly keys: number
-  /** What the numbers stand for: names of keys, values of codes, elements of spines. */
+  /** Maps the numbers back to key names, values and list elements. */
   readonly names: MicroOperations
-  /** What each key begins with, as it was chosen and in codes. */
+  /** The initial state of each key: as the user gave it, and encoded. */
   readonly initials: Initials
   readonly beginning: Beginning
 }
@@ -82,20 +82,20 @@ export const transactionsOf = (
   { deletes = false } = {},
 ): Transactions => new Reading(history, type, initials, deletes && type === 'rw-register').read()
 
-/** The name of a key as people write it. */
+/** The name of a key in the original history. */
 export const keyOf = ({ names }: Transactions, key: number): Key => names.keys[key]!
 
 /** The value that a code stands for. */
 export const valueFor = ({ names }: Transactions, code: number): unknown =>
   names.elements.value(code)
 
-/** The elements that a list began with. */
+/** The initial elements of a list. */
 export const initialElements = ({ beginning }: Transactions, key: number): Int32Array =>
   (beginning.elements.size === 0 ? undefined : beginning.elements.get(key)) ?? NOTHING
 
 const NOTHING = new Int32Array(0)
 
-/** The codes of a list that was read; a read of nothing is one of the empty list. */
+/** The element codes of a list read. A read of nil counts as the empty list. */
 export const readCodes = ({ length, value, names }: Transactions, read: number): Int32Array =>
   length[read] === SCALAR ? NOTHING : names.lists.codes(value[read]!, length[read]!)
 
@@ -109,11 +109,11 @@ export const ofKind = (
     (at) => first[one]! + at,
   )
 
-/** The transaction's `index`, that of its invocation: how anomalies name it. */
+/** The `index` of the transaction's invocation, by which anomalies refer to it. */
 export const indexOf = ({ history, invoked }: Transactions, transaction: number): number =>
   history.columns.index[invoked[transaction]!]!
 
-/** Bytes that the columns hold beside those of the history. */
+/** The memory that the columns use in addition to the history's. */
 export const bytesOf = ({ size, owner }: Transactions): number => size * 21 + owner.length * 5
 
 class Reading {
@@ -122,7 +122,7 @@ class Reading {
   private readonly owner: Int32Array
   private readonly written: number
   private readonly beginning: Beginning
-  /** As in `MicroOperations`, where no value that is written or read as one is a list. */
+  /** As in `MicroOperations`, except that a list used as a single value has a scalar code. */
   private value: Int32Array
   private length: Int32Array
 
@@ -145,7 +145,7 @@ class Reading {
     this.codeWholeLists(type)
   }
 
-  /** Gives a code to each list that is a value of its own: elements that are lists, and whatever registers hold. */
+  /** Assigns a scalar code to each list that is used as a single value: an appended element or a register's value. */
   private codeWholeLists(type: DataType): void {
     const { used, lists, elements, value, length } = this.names
     for (let at = 0; at < used; at++) {
@@ -197,7 +197,7 @@ class Reading {
     told: number,
   ): void {
     const { f, key, value } = this.history.columns
-    // A list of micro-operations is a transaction whatever its name is.
+    // // A list of micro-operations is a transaction, whatever the operation's `f` is.
     if (this.history.fs[f[invoked]!] !== 'txn' && value.kind[told] !== TRANSACTION)
       throw unexpectedOperation(this.history, invoked, '"txn"')
     if (key[invoked] !== NONE)
@@ -214,7 +214,7 @@ class Reading {
     if (told !== invoked) this.compare(invoked, told, first, end)
   }
 
-  /** The number of a transaction among the values; NONE for one of no micro-operations. */
+  /** The transaction's number in the value column, or NONE if it has no micro-operations. */
   private transaction(position: number): number {
     const { value } = this.history.columns
     if (value.kind[position] === TRANSACTION) return value.code[position]!
@@ -226,7 +226,7 @@ class Reading {
     )
   }
 
-  /** @param done whether the read tells what was there */
+  /** @param done whether the transaction is ok, so that its reads have values */
   private check(at: number, position: number, done: boolean): void {
     const kind = this.kind[at]!
     const { length, value, deletes } = this
@@ -249,7 +249,7 @@ class Reading {
     throw this.error(position, `micro-operation ${found}: expected ${expected}`)
   }
 
-  /** Whether a key began with what is written: then nobody can tell whose version a read saw. */
+  /** Whether a write repeats the key's initial value or one of its initial elements, which makes reads ambiguous. */
   private began(at: number): boolean {
     const { initial, elements } = this.beginning
     const { value } = this
@@ -259,7 +259,7 @@ class Reading {
       : elements.get(key[at]!)?.includes(value[at]!) === true
   }
 
-  /** What was invoked and what was done are the same micro-operations, but for what was read. */
+  /** Checks that the completion has the same micro-operations as the invocation, apart from the values read. */
   private compare(invoked: number, completed: number, first: number, end: number): void {
     const { value } = this.history.columns
     if (value.kind[invoked] !== TRANSACTION) return

@@ -1,6 +1,6 @@
 /**
- * Finds the components of transactions that have cycles, and reports the shortest cycle of each class with the
- * reason for every edge. Other code proves each cycle from the transactions alone before it is reported.
+ * Finds the cyclic components of the dependency graph, and reports the shortest cycle of each class with a reason for every
+ * edge. Independent code verifies each cycle against the transactions before it is reported.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { cyclicComponents } from '../../shared/components.ts'
@@ -17,13 +17,13 @@ import { proved } from './verify-cycle.ts'
 
 /** Why one transaction comes before another one. */
 export interface Reason {
-  /** In words, given what the two are called. */
+  /** The reason as text, given the names of the two transactions. */
   readonly why: (from: string, to: string) => string
-  /** Transactions whose reads show it, beside these two. */
+  /** Other transactions that are needed to prove the edge. */
   readonly witnesses: readonly number[]
 }
 
-/** How the dependencies of a data type are explained and proved; the orders of processes and time are here. */
+/** Explains and verifies the dependencies of one data type. Process and real-time edges are common to all types. */
 export interface Theory {
   readonly reason: (step: Step) => Reason | undefined
   /** Whether the transactions alone, with the witnesses, prove the dependency. */
@@ -31,7 +31,7 @@ export interface Theory {
 }
 
 /**
- * Tells all classes of cycles. O(transactions + edges) but for what the cycles cost.
+ * Adds every class of cycle to the tally. O(transactions + edges), plus the searches for cycles.
  * @throws OutOfLimits
  */
 export const findCycles = (
@@ -45,7 +45,7 @@ export const findCycles = (
   meter.hold(edges.bytes + transactions.history.length * 4)
   const graph = digraph(edges)
   meter.hold(bytesOfDigraph(graph) + graph.size * 32)
-  // Real time implies the order of processes, which only tells the classes of cycles apart.
+  // // Real-time order implies process order, so process edges are needed only to classify cycles.
   if (isAcyclic(graph)) return
   addProcessOrder(transactions, edges)
   const all = cyclicComponents(digraph(edges)).toSorted((a, b) => a.nodes.length - b.nodes.length)

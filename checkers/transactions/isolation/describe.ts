@@ -1,9 +1,9 @@
-/** How transactions, keys and values are called in sentences that a person verifies. */
+/** Formats transactions, keys and values for anomaly descriptions. */
 import { primitive, show } from '../../core/model.ts'
 import { indexOf, keyOf, NULL_CODE, SCALAR, type Transactions, valueFor } from './columns.ts'
 import type { Writers } from './writers.ts'
 
-/** Elements of a list that are shown, the last ones. */
+/** How many trailing elements of a list are shown. */
 const SHOWN = 8
 
 /** "operation 12". */
@@ -13,11 +13,11 @@ export const operation = (transactions: Transactions, transaction: number): stri
 export const formatKey = (transactions: Transactions, key: number): string =>
   String(keyOf(transactions, key))
 
-/** A written value, or one that was read whole. */
+/** Formats a single value from its code. */
 export const formatValue = (transactions: Transactions, code: number): string =>
   code === NULL_CODE ? 'nil' : show(primitive(valueFor(transactions, code)))
 
-/** A list of codes, its beginning left out where it is long: "[1 2 3]", "[… 7 8]". */
+/** Formats a list of codes, and omits the start of a long list: "[1 2 3]", "[… 7 8]". */
 export const formatList = (transactions: Transactions, codes: ArrayLike<number>): string => {
   const from = Math.max(0, codes.length - SHOWN)
   const words = Array.from(codes)
@@ -38,11 +38,11 @@ export const describeRead = (transactions: Transactions, read: number): string =
   `${operation(transactions, transactions.owner[read]!)} read ` +
   `${formatKey(transactions, transactions.key[read]!)} = ${formatRead(transactions, read)}`
 
-/** The `index` of some transactions, ascending, each once. */
+/** The `index` of each transaction, sorted and without duplicates. */
 export const indexesOf = (transactions: Transactions, of: readonly number[]): readonly number[] =>
   [...new Set(of)].sort((a, b) => a - b).map((one) => indexOf(transactions, one))
 
-/** Writes of one value cannot be told apart, and what followed from them is not known. */
+/** Describes the first value that was written twice to one key, if any. A read of such a value has no unique writer. */
 export const describeDuplicateWrites = (
   transactions: Transactions,
   writers: Writers,
@@ -62,10 +62,13 @@ export const describeDuplicateWrites = (
     : `${one} and ${other} both ${verb} ${written}: expected every value of a key once`
 }
 
-/** Steps of a long cycle that are told in words. */
+/** How many of the first and last steps of a long cycle are described. */
 const [FIRST, LAST] = [8, 3]
 
-/** The first and the last of very many steps, or of what they speak of; the edges hold all. @param more at the beginning */
+/**
+ * Omits the middle of a long list of steps or names. The anomaly's `edges` still has every step.
+ * @param more how many extra items to keep at the start
+ */
 export const shortened = (all: readonly string[], more: number): readonly string[] => {
   const [first, last] = [all.slice(0, FIRST + more), all.slice(-LAST)]
   const between = all.length - first.length - last.length

@@ -1,4 +1,4 @@
-/** Histories of the tests and issues of Elle and of elle-cli that are not among those of each checker, and what differs. */
+/** More histories from the tests and issues of Elle and elle-cli. The case names note where our result differs. */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'

@@ -1,4 +1,4 @@
-/** The state of each key before the first transaction: a value or nil, a list of elements or the empty one. */
+/** The initial state of each key. By default a register is nil and a list is empty. */
 
 import { NULL_CODE } from '../../core/history/elements.ts'
 import type { MicroOperations } from '../../core/history/micro-operations.ts'
@@ -8,21 +8,21 @@ import { NotInModel } from '../../core/model.ts'
 export type DataType = 'list-append' | 'rw-register'
 
 export interface Initials {
-  /** What every key begins with that `initials` does not name. */
+  /** The initial value of every key that is not in `initials`. */
   readonly initial?: unknown
-  /** What single keys begin with. */
+  /** Initial values by key. */
   readonly initials?: Readonly<Record<string, unknown>>
 }
 
-/** The same in codes. */
+/** `Initials`, encoded. */
 export interface Beginning {
   /** The code of the value of each register. */
   readonly initial: Int32Array
-  /** The elements of the lists that have any. */
+  /** The initial elements of each list that does not start empty. */
   readonly elements: ReadonlyMap<number, Int32Array>
 }
 
-/** O(keys) @throws NotInModel for a state that such a key cannot have */
+/** O(keys) @throws NotInModel if an initial value is invalid for the data type */
 export const beginningOf = (
   { keys, elements }: MicroOperations,
   type: DataType,
@@ -46,7 +46,7 @@ export const beginningOf = (
   return { initial, elements: lists }
 }
 
-/** The choice, where the keys of such transactions can begin so: registers with any value, lists with a list. @throws NotInModel */
+/** Returns `chosen` after validating it: a register may start with any value, a list only with a list. @throws NotInModel */
 export const checked = <T extends Initials>(type: DataType, chosen: T): T => {
   const all = [chosen.initial ?? null, ...Object.values(chosen.initials ?? {})]
   const wrong = all.find((value) => value !== null && !Array.isArray(value))

@@ -1,6 +1,6 @@
 /**
- * The memory of the checkers of transactions: what they tell the limits is what they hold, few bytes a transaction, and at a
- * bound that is too small by a byte they end as unknown.
+ * Tests the memory accounting of the transaction checkers: they report about as much as they use, use few bytes per
+ * transaction, and return unknown if the limit is one byte too low.
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -11,15 +11,15 @@ import { listAppend } from '../list-append.ts'
 import { rwRegister } from '../rw-register.ts'
 
 const TRANSACTIONS = 6000
-/** A million transactions shall be checked in 0.8 GB, with the loaded history. */
+/** The goal is to check a million transactions in 0.8 GB, including the loaded history. */
 const BYTES_A_TRANSACTION = 560
-/** The part of what is held that may be too small to be told. */
+/** How far actual memory may exceed reported memory, because small allocations are not reported. */
 const UNTOLD = 1 / 3
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
 
-/** Ten clients in turns, each reads two keys and writes one, whose values are counted: a key is written a hundred times. */
+/** Ten clients take turns. Each transaction reads two keys and writes the next number to a third. Each key gets 100 writes. */
 const serial = (read: (values: readonly number[]) => unknown, write: string): History => {
   const builder = new HistoryBuilder()
   const state = new Map<number, number[]>()
@@ -53,7 +53,7 @@ describe.each<[string, Checker, History]>([
   ],
   ['rw-register, causal', rwRegister('causal'), registers],
 ])('%s', (_, check, history) => {
-  test('holds few bytes a transaction, tells the limits, and is unknown where it needs one more', () => {
+  test('uses little memory, reports it accurately, and is unknown if the limit is one byte too low', () => {
     const { told, held } = measured(check, history)
     expect(told / TRANSACTIONS).toBeLessThan(BYTES_A_TRANSACTION)
     expect(held).toBeLessThan(told * (1 + UNTOLD))
@@ -69,7 +69,7 @@ const bounded = (most: number): Limits => ({
   exceeded: (bytes) => (bytes > most ? 'out of memory' : undefined),
 })
 
-/** The most bytes that a check tells the limits, and the most that it holds when they are asked. */
+/** The peak memory that a check reports (`told`), and the peak that it really uses when it polls the limits (`held`). */
 const measured = (
   check: Checker,
   history: History,

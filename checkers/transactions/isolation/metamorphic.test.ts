@@ -1,4 +1,4 @@
-/** Changes to a history that must not change where it stands, or that can only let it stand better. */
+/** Metamorphic tests: changes to a history that must not change its levels, or may only remove violations. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
@@ -33,7 +33,7 @@ const steps = ({ value }: EventInput): readonly Step[] => value as readonly Step
 const changes: Readonly<
   Record<string, (events: readonly EventInput[], pick: number) => EventInput[]>
 > = {
-  /** What overlaps is ordered by nothing: a completion changes places with the invocation behind it. */
+  /** Swaps a completion with the following invocation, so that the two transactions overlap and lose their real-time order. */
   'transactions take longer': (events, pick) => {
     const changed = [...events]
     for (let at = 1; at < changed.length; at++) {
@@ -56,7 +56,7 @@ const changes: Readonly<
 }
 
 describe.each(types)('%s', (type) => {
-  test.each(Object.entries(changes))('%s: no level breaks that held', (_, change) => {
+  test.each(Object.entries(changes))('%s: every level that held still holds', (_, change) => {
     fc.assert(
       fc.property(transactionalHistories(type, 7), fc.nat(2 ** 16 - 1), (history, pick) => {
         const events = plain(history)
@@ -68,7 +68,7 @@ describe.each(types)('%s', (type) => {
     )
   })
 
-  test('other names of keys, values and processes: all stays as it was', () => {
+  test('renaming keys, values and processes does not change the result', () => {
     fc.assert(
       fc.property(transactionalHistories(type, 7), (history) => {
         const events = plain(history)
@@ -91,7 +91,7 @@ describe.each(types)('%s', (type) => {
   })
 })
 
-test('lists that contradict each other get a verdict', () => {
+test('incompatible list reads violate read atomic and do not crash the checker', () => {
   const read = (...list: readonly number[]): Step => ['r', 'x', list]
   const append = (element: number): Step => ['append', 'x', element]
   const transactions = [

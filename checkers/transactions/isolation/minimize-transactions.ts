@@ -1,9 +1,9 @@
-/** The fewest transactions that still show what is wrong: a part of a history is a history of its own. */
+/** Shrinks a set of transactions to a minimal subset that still shows a violation when checked as its own history. */
 import { minimize, restrictHistory } from '../../shared/minimize.ts'
 import { type Transactions, transactionsOf } from './columns.ts'
 import type { DataType } from './initial.ts'
 
-/** Some of the transactions as a history of their own; `index` and time stay. */
+/** Builds a history from a subset of the transactions. Indexes and times are preserved. */
 export const restricted = (
   { history, invoked, initials }: Transactions,
   some: readonly number[],
@@ -15,7 +15,7 @@ export const restricted = (
   })
 }
 
-/** Transactions of which none can be left out. @param isWrong whether some transactions still show it */
+/** Removes transactions until every remaining one is needed. @param isWrong whether a subset still shows the violation */
 export const minimizeTransactions = (
   all: Transactions,
   type: DataType,

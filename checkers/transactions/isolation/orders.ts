@@ -1,14 +1,15 @@
 /**
- * The orders of transactions by process and by real time. Each committed transaction has a node for the moment at
- * which it ended, which leads to the next such node and to the transactions invoked before that one. So n
- * transactions need 3 n edges at most.
+ * Adds process order and real-time order to the dependency graph.
+ *
+ * Real-time order can have O(n²) pairs. Instead, each ok transaction gets a helper node for its completion time. That node
+ * links to the next helper node and to the transactions invoked between the two, so 3n edges are enough.
  */
 import { FAIL, NONE, OK } from '../../core/history/history.ts'
 import type { Edges } from '../../shared/graph.ts'
 import { PASS, PROCESS, REALTIME } from '../../shared/relations.ts'
 import type { Transactions } from './columns.ts'
 
-/** Each transaction before the next one of its process. O(transactions) */
+/** Links each transaction to the next one of its process, skipping failed ones. O(transactions) */
 export const addProcessOrder = ({ size, process, outcome }: Transactions, edges: Edges): void => {
   const last = new Map<number, number>()
   for (let one = 0; one < size; one++) {
@@ -19,7 +20,7 @@ export const addProcessOrder = ({ size, process, outcome }: Transactions, edges:
   }
 }
 
-/** Each transaction before those that began after its end. O(events) */
+/** Adds a path from each ok transaction to every transaction invoked after it completed. O(events) */
 export const addRealtimeOrder = (
   { size, history, outcome, invoked, completed }: Transactions,
   edges: Edges,
@@ -41,7 +42,7 @@ export const addRealtimeOrder = (
   }
 }
 
-/** Whether a transaction had ended before another one began. */
+/** Whether `from` completed ok before `to` was invoked. */
 export const precedes = (
   { outcome, completed, invoked }: Transactions,
   from: number,

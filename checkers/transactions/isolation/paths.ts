@@ -1,6 +1,6 @@
 /**
- * The shortest cycle through an edge, by breadth-first search. Nodes that stand for many transactions cost
- * nothing. Where no two anti-dependencies may be adjacent, a node reached by one counts as another place.
+ * Finds the shortest cycle through an edge by breadth-first search. PASS edges, which leave helper nodes, have length 0. To
+ * forbid adjacent anti-dependencies, the search state is a node plus whether an rw edge led to it.
  */
 import type { Digraph } from '../../shared/graph.ts'
 import { PASS, RW } from '../../shared/relations.ts'
@@ -13,16 +13,16 @@ export interface Step {
 }
 
 export interface Rules {
-  /** The relations that may be gone along. */
+  /** A bit mask of the relations that the cycle may use. */
   readonly relations: number
   /** Whether two anti-dependencies may follow each other. */
   readonly adjacent: boolean
-  /** Whether another anti-dependency than that of the first edge may be part of it at all. */
+  /** If true, the first edge must be the only anti-dependency. */
   readonly single?: boolean
 }
 
 export class Paths {
-  /** Edges looked at so far. */
+  /** The number of edges visited so far. */
   looks = 0
   private readonly stamp: Int32Array
   private readonly distance: Int32Array
@@ -39,8 +39,8 @@ export class Paths {
   }
 
   /**
-   * The shortest cycle that begins with an edge and has less than so many edges, if there is one. O(edges)
-   * @param from where the edge begins, a transaction
+   * The shortest cycle that starts with `edge` and has fewer than `below` edges, if any. O(edges)
+   * @param from the source of the edge, which must be a transaction
    */
   cycle(from: number, edge: number, rules: Rules, below: number): readonly Step[] | undefined {
     const { graph, stamp, distance, parent, by } = this
@@ -105,6 +105,6 @@ export class Paths {
   }
 }
 
-/** Whether a cycle goes through every transaction once. */
+/** Whether the cycle visits no transaction twice. */
 export const isSimple = (steps: readonly Step[]): boolean =>
   new Set(steps.map(({ from }) => from)).size === steps.length

@@ -1,4 +1,4 @@
-/** Jepsen's workloads in their own form: a valid history and a violation each. */
+/** Tests Jepsen's workloads in their original format, each with a valid history and a violation. */
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
 import { lines } from '../../testing/histories.ts'
@@ -25,14 +25,14 @@ const types = (verdict: Verdict): readonly string[] =>
 describe('causal-reverse: writes add rows, reads list them', () => {
   const writes = ['0 write 61 -> 61', '1 write 62 -> 62']
 
-  test('whoever sees the later one sees the earlier one', () => {
+  test('a read that sees the later write must see the earlier one', () => {
     expect(judge(causalReverse, ...writes, '2 read null -> [61,62]').valid).toBe(true)
     expect(judge(causalReverse, ...writes, '2 read null -> [61]').valid).toBe(true)
     const verdict = judge(causalReverse, ...writes, '2 read null -> [62]')
     expect(verdict).toMatchObject({ valid: false, anomalies: [{ ops: [0, 2, 4] }] })
   })
 
-  test('each key is judged by itself', () => {
+  test('each key is checked separately', () => {
     const keyed = ['0 write@1 61 -> 61', '1 write@2 62 -> 62', '2 read@2 null -> [62]']
     expect(judge(causalReverse, ...keyed).valid).toBe(true)
     expect(
@@ -44,7 +44,7 @@ describe('causal-reverse: writes add rows, reads list them', () => {
 describe('dirty-read: writes set all rows, reads list their values', () => {
   const writes = ['0 write 1 -> 1', '1 write 2 -> !fail']
 
-  test('nobody sees what failed, or half of a write', () => {
+  test('a read must not see a failed write or part of a write', () => {
     const read = (rows: string) =>
       judge(dirtyReads, ...writes, '0 write 3 -> 3', `2 read null -> ${rows}`)
     expect(read('[1,1,1]').valid).toBe(true)
@@ -53,7 +53,7 @@ describe('dirty-read: writes set all rows, reads list their values', () => {
   })
 })
 
-test('long-fork: reads and writes are transactions by other names', () => {
+test('long-fork accepts transactions that are named read and write', () => {
   const writes = ['0 write [["w",0,1]] -> [["w",0,1]]', '1 write [["w",1,1]] -> [["w",1,1]]']
   const read = (process: number, x: number | null, y: number | null) =>
     `${process} read [["r",0,null],["r",1,null]] -> [["r",0,${x}],["r",1,${y}]]`
@@ -64,7 +64,7 @@ test('long-fork: reads and writes are transactions by other names', () => {
 })
 
 describe('monotonic', () => {
-  test('numbers by key only grow', () => {
+  test('counters by key must not decrease', () => {
     const read = (process: number, x: number | null, y: number | null) =>
       `${process} read {"0":null,"1":null} -> {"0":${x},"1":${y}}`
     const inc = '0 inc 0 -> {"0":1}'
@@ -73,13 +73,13 @@ describe('monotonic', () => {
     expect(types(judge(monotonic, inc, read(1, 1, 2), read(2, 2, 1)))).toEqual(['cyclic-reads'])
   })
 
-  test('a number with its timestamp only grows', () => {
+  test('a timestamped counter must not decrease', () => {
     const inc = '0 inc null -> ["2018-12-05T22:15:09",2]'
     expect(judge(monotonic, inc, '0 read null -> ["2018-12-05T22:15:10",2]').valid).toBe(true)
     expect(judge(monotonic, inc, '0 read null -> ["2018-12-05T22:15:10",1]').valid).toBe(false)
   })
 
-  test('rows hold numbers and timestamps of any length', () => {
+  test('row numbers and timestamps are compared with arbitrary precision', () => {
     const judged = (...rows: readonly (readonly [val: unknown, sts: string])[]) =>
       types(
         judge(
@@ -94,7 +94,7 @@ describe('monotonic', () => {
     expect(judged(['9007199254740993', '1'], ['9007199254740992', '2'])).toEqual(['reordered'])
   })
 
-  test('a list is no number with its timestamp, however long it is', () => {
+  test('a list of numbers is never mistaken for a timestamp and a number', () => {
     for (const [longer, shorter] of [
       ['[1,2,3,4]', '[1,2]'],
       ['[1,2]', '[1]'],
@@ -105,7 +105,7 @@ describe('monotonic', () => {
       ).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('expected numbers by') })
   })
 
-  test('rows are in the order of their timestamps, all of them and once', () => {
+  test('reordered, lost and duplicated rows are reported', () => {
     const add = (val: number) => `0 add null -> {"val":${val},"sts":"10${val}"}`
     const read = (...rows: readonly (readonly [number, string])[]) =>
       `1 read null -> ${JSON.stringify(rows.map(([val, sts]) => ({ val, sts })))}`

@@ -1,6 +1,6 @@
 /**
- * Jepsen's workloads write operations on rows as plain reads and writes; the checkers of the same names judge transactions. Here each
- * operation becomes the transaction that it was.
+ * Some Jepsen workloads record plain `read` and `write` operations, but our checkers for them take transactions. This module
+ * converts each such operation to a transaction.
  */
 import {
   type EventInput,
@@ -16,11 +16,11 @@ import { keyNames } from '../../shared/key-names.ts'
 
 export type MicroOperation = readonly [f: 'r' | 'w', key: Key, value: unknown]
 
-/** Whether operations are plain ones: none is a transaction, or called so. */
+/** Whether no operation is named `txn` or holds micro-operations. */
 export const isPlain = ({ fs, length, columns: { value } }: History): boolean =>
   !fs.includes('txn') && !value.kind.subarray(0, length).includes(TRANSACTION)
 
-/** The same history of transactions without a key, each event with its index and time. O(events + micro-operations) */
+/** Converts each client operation to a `txn` without a key. Indexes and times are preserved. O(events + micro-operations) */
 export const asTransactions = (
   history: History,
   stepsOf: (operation: Operation, position: number) => readonly MicroOperation[],
@@ -41,7 +41,7 @@ export const asTransactions = (
   return History.from(events)
 }
 
-/** What an ok read completed with, which must be a list; undefined where the read tells nothing. */
+/** The rows that a read returned, or undefined if it is not ok. @throws NotInModel if its value is not a list */
 export const rowsOf = ({
   invoke,
   completion,
@@ -52,10 +52,10 @@ export const rowsOf = ({
   throw new NotInModel(`the read ${invoke.index} completed without a list of rows`)
 }
 
-/** Any value as the key of a row. */
+/** Converts any value to a row key. */
 export const rowOf = (value: unknown): Key => keyNames.of(value)
 
-/** An operation that is none of those expected. */
+/** The error for an operation with an unexpected `f`. */
 export const strangeOperation = (
   { invoke: { index, f } }: Operation,
   expected: string,

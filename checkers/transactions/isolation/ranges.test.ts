@@ -1,11 +1,11 @@
-/** Edges through a tree lead to the same targets as edges one by one. */
+/** Edges through helper nodes must reach the same targets as direct edges. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { digraph, Edges } from '../../shared/graph.ts'
 import { PASS, RW } from '../../shared/relations.ts'
 import { cross, Ranges } from './ranges.ts'
 
-/** The transactions that a node leads to by one edge, through what stands for many of them. */
+/** The transactions that `from` reaches by one rw edge, followed by any number of helper nodes. */
 const reached = (edges: Edges, from: number, transactions: number): readonly number[] => {
   const { offset, to, relation } = digraph(edges)
   const found = new Set<number>()
@@ -22,7 +22,7 @@ const reached = (edges: Edges, from: number, transactions: number): readonly num
 
 const MOST = 60
 
-test('a range without some places', () => {
+test('linkWithout reaches exactly the targets in the range that are not excluded', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: MOST }),
@@ -40,7 +40,7 @@ test('a range without some places', () => {
   )
 })
 
-test('each source before each target but itself, with few edges', () => {
+test('cross links each source to every other target with O(n log n) edges', () => {
   const some = fc.uniqueArray(fc.nat(MOST - 1), { maxLength: MOST })
   fc.assert(
     fc.property(some, some, (sources, targets) => {

@@ -1,17 +1,20 @@
 /**
- * Edges from one node to many neighbouring targets. All targets from some place on need one edge, to a chain of
- * nodes; other ranges need O(log n) edges, to a tree. Both are created when they are first needed.
+ * Links a node to a contiguous range of targets with few edges, by way of helper nodes.
+ *
+ * A suffix of the targets takes one edge, into a chain in which node i leads to target i and to node i + 1. Any other range
+ * takes O(log n) edges, into a segment tree. For example, with 16 targets the range [4, 12) takes two edges, to the tree
+ * nodes for [4, 8) and [8, 12). The chain and the tree are built on first use, in O(n) each.
  */
 import type { Edges } from '../../shared/graph.ts'
 import { PASS } from '../../shared/relations.ts'
 
-/** Up to so many edges are made one by one. */
+/** Ranges up to this size get direct edges. */
 const FEW = 6
 
 export class Ranges {
-  /** The node of each place of the tree, whose leaves are the targets: those of place n are 2 n and 2 n + 1. */
+  /** The graph node of each tree position. The children of position n are 2n and 2n + 1; the leaves are the targets. */
   private tree: Int32Array | undefined
-  /** The node of each place of the chain. */
+  /** The graph node of each chain position. */
   private chain: Int32Array | undefined
 
   constructor(
@@ -19,7 +22,7 @@ export class Ranges {
     private readonly targets: ArrayLike<number>,
   ) {}
 
-  /** From a node to the targets from `low` on, before `high`, but not to itself. O(log targets) */
+  /** Links `from` to the targets in [low, high). O(log targets) */
   link(from: number, relation: number, low: number, high: number): void {
     if (high - low <= FEW) {
       for (let at = low; at < high; at++) this.edges.add(from, this.targets[at]!, relation)
@@ -39,7 +42,7 @@ export class Ranges {
     }
   }
 
-  /** The same without some of the targets, whose places are given in ascending order. */
+  /** Links `from` to all targets from `low` on, except the positions in `without`, which must be sorted. */
   linkWithout(from: number, relation: number, low: number, without: readonly number[]): void {
     let begin = low
     for (const place of without) {
@@ -74,7 +77,7 @@ export class Ranges {
   }
 }
 
-/** Each of some nodes before each of others, none before itself. @param targets each of them once */
+/** Links every source to every target other than itself. @param targets must not contain duplicates */
 export const cross = (
   edges: Edges,
   sources: readonly number[],

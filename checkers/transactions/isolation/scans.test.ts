@@ -86,7 +86,7 @@ test('a scan must return an initial row that no operation names', () => {
   )
 })
 
-test('an unknown predicate is not judged', () => {
+test('an unsupported predicate makes the verdict unknown', () => {
   expect(check('serializable', {}, [['rp', ['<', 3], {}]])).toMatchObject({
     valid: 'unknown',
     reason: expect.stringContaining('operation 2: predicate ["<",3]: expected'),

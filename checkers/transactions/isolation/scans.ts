@@ -1,18 +1,18 @@
 /**
- * Reads histories of rows, as Elle's `closed-predicate` checker takes them:
+ * Reads histories with predicate reads, in the format of Elle's `closed-predicate` checker:
  *
  * - `["insert", key, value]` and `["delete", key]` are writes;
  * - `["rp", predicate, {key: value, …}]` reads all rows whose values match: `"true"`, `["=", 2]` or `["mod", 2, 0]`;
  * - an operation `init` with a map of rows gives the initial state.
  *
- * A predicate read becomes a read of each row that it returned, and a scan that stands for the rows that it did not.
+ * A predicate read becomes one read per returned row, plus a `Scan` that accounts for the rows it did not return.
  */
 import { type EventInput, History, INVOKE, NEMESIS } from '../../core/history/history.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
 import { NotInModel, primitive } from '../../core/model.ts'
 
 export interface Scan {
-  /** The number of its transaction, and how many micro-operations of that came before it. */
+  /** The number of its transaction, and how many of that transaction's micro-operations precede it. */
   readonly transaction: number
   readonly step: number
   /** The predicate in words. */
@@ -23,7 +23,7 @@ export interface Scan {
 }
 
 export interface Rows {
-  /** It has only reads and writes. Indexes and times are those of the original. */
+  /** The history rewritten to use only reads and writes. Indexes and times are preserved. */
   readonly history: History
   /** In the order of their transactions and steps. */
   readonly scans: readonly Scan[]
@@ -102,7 +102,7 @@ class RowReader {
       if (type[at] === INVOKE) converted.set(at, this.convert(at))
       const value = converted.get(type[at] === INVOKE ? at : partner[at]!)
       if (event.f !== 'init') return { ...event, value }
-      // As a failed transaction it makes its keys known and has no other effect.
+      // // Record `init` as a failed transaction: that registers its keys and has no other effect.
       return { ...event, f: 'txn', type: type[at] === INVOKE ? 'invoke' : 'fail', value }
     })
     const plain = History.from(events)

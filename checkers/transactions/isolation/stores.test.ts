@@ -1,4 +1,4 @@
-/** Histories of thousands of transactions by databases of known isolation stand where they should. */
+/** Checks histories of 3,000 transactions from simulated databases with known isolation levels. */
 import { expect, test } from 'vitest'
 import { type Database, type Model, run } from '../../../bench/transaction-histories.ts'
 import { type Checker, unlimited } from '../../core/checker.ts'
@@ -18,12 +18,15 @@ const at: Readonly<Record<Model, (level: string) => Checker>> = {
   'rw-register': (level) => rwRegister(level, sources),
 }
 
-test.each(['list-append', 'rw-register'] as const)('%s', (model) => {
-  const judge = (database: Database, level: string) =>
-    at[model](level)(history(database, model), unlimited)
-  expect(judge('serializable', 'strict-serializable').valid).toBe(true)
-  expect(judge('snapshot', 'strong-snapshot-isolation').valid).toBe(true)
-  expect(judge('snapshot', 'repeatable-read').valid).toBe(false)
-  expect(judge('none', 'read-committed').valid).toBe(false)
-  expect(judge('lagging', 'serializable').valid).toBe(false)
-})
+test.each(['list-append', 'rw-register'] as const)(
+  '%s: each simulated database gets the expected verdict',
+  (model) => {
+    const judge = (database: Database, level: string) =>
+      at[model](level)(history(database, model), unlimited)
+    expect(judge('serializable', 'strict-serializable').valid).toBe(true)
+    expect(judge('snapshot', 'strong-snapshot-isolation').valid).toBe(true)
+    expect(judge('snapshot', 'repeatable-read').valid).toBe(false)
+    expect(judge('none', 'read-committed').valid).toBe(false)
+    expect(judge('lagging', 'serializable').valid).toBe(false)
+  },
+)

@@ -1,6 +1,6 @@
 /**
- * Checks a level apart from anomalies that the user tolerates. One anomaly can hide another. So the transactions of each
- * tolerated one lose their reads, and the check runs again, until the level holds or another anomaly is left.
+ * Checks a level while tolerating the anomalies that the user names. One anomaly can hide another, so we remove the reads of
+ * the transactions in each tolerated anomaly and check again, until the level holds or only other anomalies remain.
  */
 import type { Anomaly, Verdict } from '../../core/checker.ts'
 import { History, INVOKE, NEMESIS } from '../../core/history/history.ts'
@@ -57,8 +57,8 @@ const covers = (name: string, type: string): boolean => {
 }
 
 /**
- * @param check judges a history at `level`. It needs to place only the first one among the other levels.
- * @returns the statistics of the whole history, and a note if anything was tolerated
+ * @param check checks a history at `level`. Only the first call needs to decide the other levels too.
+ * @returns a verdict with the statistics of the whole history, and a note if anything was tolerated
  */
 export const checkTolerating = (
   history: History,
@@ -111,7 +111,7 @@ export const checkTolerating = (
 const isRead = (step: unknown): boolean =>
   Array.isArray(step) && ['r', 'read', 'rp'].includes(step[0])
 
-/** @param indexes of invocations */
+/** @param indexes the invocation indexes of the transactions whose reads are removed */
 const withoutReads = (history: History, indexes: ReadonlySet<number>): History => {
   const { type, partner, process, index } = history.columns
   const events = Array.from({ length: history.length }, (_, at) => {

@@ -1,4 +1,4 @@
-/** Cycles that are none, or none of their class, are a mistake of the checker and no accusation. */
+/** An invalid or misclassified cycle is a checker bug: it must throw, and never be reported as a violation. */
 import { describe, expect, test } from 'vitest'
 import type { History } from '../../core/history/history.ts'
 import { PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
@@ -27,7 +27,7 @@ describe('a cycle', () => {
     ['G0-process', [step(0, PROCESS, 1), step(1, WW, 0)]],
     ['G1c-realtime', [step(0, PROCESS, 1), step(1, REALTIME, 2), step(2, WR, 0)]],
     ['G-single-item-realtime', [step(1, REALTIME, 2), step(2, RW, 1)]],
-  ])('%s is told by its relations', (type, steps) => {
+  ])('of class %s is recognized by its relations', (type, steps) => {
     expect(() => prove(type, steps)).not.toThrow()
     expect(() => prove(`${type}?`, steps)).toThrow(`the cycle is one of ${type}`)
   })
@@ -38,7 +38,7 @@ describe('a cycle', () => {
     ['that does not close', [there, step(1, WW, 2)]],
     ['with a gap', [there, step(2, WW, 0)]],
     ['through a transaction twice', [there, step(1, WW, 0), there, step(1, WR, 0)]],
-  ])('%s is none', (_, steps) => {
+  ])('%s is rejected', (_, steps) => {
     expect(() => prove('G0', steps)).toThrow('no cycle')
   })
 
@@ -49,11 +49,11 @@ describe('a cycle', () => {
     ['of time behind an end that is not known', step(4, REALTIME, 0)],
     ['to what failed', step(0, WW, 3)],
     ['from what failed', step(3, WW, 0)],
-  ])('has no step %s', (_, wrong) => {
+  ])('is rejected if it has a step %s', (_, wrong) => {
     expect(() => prove('G0', [wrong, step(wrong.to, WW, wrong.from)])).toThrow('no proof')
   })
 
-  test('has no step that the transactions do not prove', () => {
+  test('is rejected if the transactions do not prove one of its steps', () => {
     expect(() => prove('G0', [there, step(1, WW, 0)], false)).toThrow('G0: no proof of relation')
   })
 })

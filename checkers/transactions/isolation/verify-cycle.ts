@@ -1,6 +1,6 @@
 /**
- * Verifies a cycle before it is reported, from the transactions alone and without the code that found it, so that
- * a mistake there causes an error and not a false violation.
+ * Verifies a cycle against the transactions before it is reported. This code is independent of the search, so a bug in the
+ * search causes an error instead of a false violation.
  */
 import { FAIL, OK } from '../../core/history/history.ts'
 import { PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
@@ -9,7 +9,7 @@ import type { Step } from './paths.ts'
 
 /**
  * @param proves whether a dependency of the cycle holds
- * @throws Error when the steps are no cycle of their class: a mistake of the checker
+ * @throws Error if the steps are not a cycle of class `type`, which means that the checker has a bug
  */
 export const proved = (
   transactions: Transactions,
@@ -45,7 +45,7 @@ const isCycle = (steps: readonly Step[]): boolean =>
   steps.every(({ to }, place) => to === steps[(place + 1) % steps.length]!.from) &&
   new Set(steps.map(({ from }) => from)).size === steps.length
 
-/** The class of a cycle by its relations, in their order. */
+/** Classifies a cycle by its sequence of relations. */
 const classOf = (relations: readonly number[]): string => {
   const has = (relation: number): boolean => relations.includes(relation)
   const order = has(REALTIME) ? '-realtime' : has(PROCESS) ? '-process' : ''

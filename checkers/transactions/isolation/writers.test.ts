@@ -1,4 +1,4 @@
-/** The table of writers against a map, for values that are counted in all of the history, for each key, or in strides. */
+/** Compares `Writers` with a Map, for values that are numbered globally, per key, or in large strides. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type EventInput, HistoryBuilder } from '../../core/history/history.ts'
@@ -8,7 +8,7 @@ import { Writers } from './writers.ts'
 
 type Write = readonly [key: number, value: number]
 
-/** One transaction a write. */
+/** Builds one transaction per write. */
 const written = (writes: readonly Write[]): Transactions => {
   const builder = new HistoryBuilder()
   for (const [key, value] of writes)
@@ -43,7 +43,7 @@ const value = fc.oneof(
   fc.integer(),
 )
 
-test('finds the first who wrote a value to a key, and nobody where nobody did', () => {
+test('finds the first write of a value to a key, or NONE if there is none', () => {
   const writes = fc.array(fc.tuple(key, value), { minLength: 1, maxLength: 400 })
   fc.assert(fc.property(writes, fc.array(fc.tuple(key, value)), agrees), { numRuns: 200 })
 })
@@ -52,7 +52,7 @@ test.each<[string, (at: number) => Write]>([
   ['counted in all of the history', (at) => [at % 7, at]],
   ['counted for each key', (at) => [at % 100, Math.floor(at / 100)]],
   ['far from each other', (at) => [at % 7, at * 4096]],
-])('values %s', (_, write) => {
+])('agrees with a Map for values %s', (_, write) => {
   const writes = Array.from({ length: 5000 }, (_, at) => write(at))
   const absent = Array.from({ length: 500 }, (_, at): Write => [(at % 7) + 1, at * 11])
   agrees(writes, absent)

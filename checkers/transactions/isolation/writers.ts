@@ -1,22 +1,22 @@
 /**
- * A hash table of the micro-operation that wrote each value of each key. Clients usually write ascending numbers,
- * so values written together are kept together in memory. If that leads to many collisions, blocks of neighbouring
- * values are hashed.
+ * A hash table from (key, value) to the micro-operation that wrote it, with linear probing. Clients usually write ascending
+ * numbers, so the table first uses the value as an offset, which keeps consecutive writes close in memory. If that causes
+ * too many collisions, it hashes blocks of consecutive values instead.
  */
 import { FAIL, NONE } from '../../core/history/history.ts'
 import { READ, type Transactions, WRITE } from './columns.ts'
 
-/** How many values next to each other stay together where places are drawn: a line of the cache and more. */
+/** When hashing, blocks of 2^NEIGHBOURS consecutive values stay together, for cache locality. */
 const NEIGHBOURS = 6
-/** So far from its place a value may stand at most where places are not drawn. */
+/** The longest probe sequence allowed before the table switches to hashing. */
 const NEAR = 32
 
 export class Writers {
-  /** Writes of the initial value, or of what an earlier one wrote to the same key, in ascending order. Failed ones do not count. */
+  /** Writes that repeat the initial value or an earlier write to the same key, in ascending order. Failed writes do not count. */
   readonly duplicates: readonly number[]
   private readonly slots: Int32Array
   private readonly mask: number
-  /** Where the range of each key begins, less its least value. */
+  /** By key: the start of its slot range, minus its smallest value. */
   private readonly base: Int32Array
   private drawn = false
 
@@ -46,7 +46,7 @@ export class Writers {
     return this.slots.byteLength + this.base.byteLength
   }
 
-  /** 1 for each write of a value that was written to its key several times: nobody can tell them apart. */
+  /** By micro-operation: 1 for a write whose value is not unique for its key. */
   ambiguous(): Uint8Array {
     const { key, value, owner } = this.transactions
     const ambiguous = new Uint8Array(owner.length)
@@ -63,7 +63,7 @@ export class Writers {
     return slot === NONE ? NONE : this.slots[slot]!
   }
 
-  /** The duplicates; undefined where it crowds. */
+  /** Fills the table. @returns the duplicates, or undefined if there are too many collisions */
   private fill(): number[] | undefined {
     const { slots } = this
     const { kind, owner, key, value, outcome, beginning } = this.transactions
@@ -86,7 +86,7 @@ export class Writers {
     return duplicates
   }
 
-  /** The slot of a value of a key, or the free one that it would take; NONE where there is none near enough. */
+  /** The slot that holds (key, value), or the free slot for it. NONE if the probe limit is reached. */
   private find(key: number, value: number): number {
     const { slots, mask, drawn } = this
     const { key: keys, value: values } = this.transactions
@@ -103,7 +103,7 @@ export class Writers {
 
 const LARGEST = 2 ** 31 - 1
 
-/** Undefined where the keys' values are so far from each other that a table has not room for all between. */
+/** Gives each key a slot range that spans its values. Undefined if the ranges do not fit in the table. */
 const ranges = (least: Int32Array, most: Int32Array, size: number): Int32Array | undefined => {
   const base = new Int32Array(least.length)
   let used = 0

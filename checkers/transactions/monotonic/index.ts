@@ -1,12 +1,12 @@
 /**
- * Lists that only grow, of which transactions read several (Jepsen's `monotonic` workloads). Only lengths
- * count; `list-append` checks contents. O(n log n).
- * - `non-monotonic-read`: a process read a list shorter than before.
- * - `cyclic-reads`: no order of the reads lets all lists grow.
+ * Checks reads of lists that only grow (Jepsen's `monotonic` workloads). Only lengths are compared; `list-append` checks the
+ * contents. O(n log n).
+ * - `non-monotonic-read`: a process read a shorter list than it had read before.
+ * - `cyclic-reads`: in every order of the reads, some list shrinks. For example, one transaction reads x = [1], y = [], and
+ * another reads x = [], y = [1].
  *
- * Numbers that are incremented are read as lengths, in the forms of Jepsen: `{0 3, 1 5}`, or one number with
- * its timestamp, `["2018-…" 3]`. Rows `{:val 3, :sts …}` must have the order of their timestamps
- * (`rows.ts`).
+ * Counters are treated as lengths, in either of Jepsen's formats: `{0 3, 1 5}`, or a timestamp and a number, `["2018-…" 3]`.
+ * Rows of the form `{:val 3, :sts …}` are checked by `rows.ts`.
  */
 import type { Anomaly, CheckerPlugin, Edge, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -38,23 +38,23 @@ interface Reading {
   readonly length: number
 }
 
-/** Stands for a number that is not there yet. */
+/** The value of a counter that does not exist yet. */
 const MISSING = -1
 
-/** Numbers that were read, or that an increment left behind. */
+/** Converts counter reads, and the results of increments, to read-only transactions. */
 const withNumbers = (history: History): History =>
   asTransactions(history, (operation) => {
     const { f, value: asked } = operation.invoke
     if (f !== 'read' && f !== 'inc' && f !== 'read-at')
       throw strangeOperation(operation, '"read" or "inc"')
-    // Who reads at a time of its choice may go back.
+    // // `read-at` reads at a chosen timestamp, so it may return older values.
     if (operation.outcome !== 'ok' || f === 'read-at') return []
     const found = operation.completion!.value
     const numbers = isStamped(found) ? { value: found[1] } : found
     if (typeof numbers === 'object' && numbers !== null && !Array.isArray(numbers))
       if (Object.values(numbers).every((one) => one === null || typeof one === 'number'))
         return Object.entries(numbers).map(([key, one]) => ['r', key, one ?? MISSING])
-    // An increment may not have read what it changed.
+    // // An increment that only echoes its argument has not read the counter.
     if (f === 'inc' && primitive(found) === primitive(asked)) return []
     throw new NotInModel(
       `operation ${operation.invoke.index}: value ${JSON.stringify(found)}: expected numbers by key, or ` +
@@ -62,7 +62,7 @@ const withNumbers = (history: History): History =>
     )
   })
 
-/** A number behind the time at which it was read, which is a text: two numbers may be a list. */
+/** Whether the value is [timestamp, number]. The timestamp must be a string, because two numbers could be a list. */
 const isStamped = (value: unknown): value is readonly [string, unknown] =>
   Array.isArray(value) && value.length === 2 && typeof value[0] === 'string'
 
@@ -98,14 +98,14 @@ const readings = (
   return byKey
 }
 
-/** The length of a list, 0 where there is none yet, or a number itself. */
+/** The length of a list (0 for nil), or the value of a counter. */
 const sizeOf = (transactions: Transactions, at: number): number => {
   const { length, value } = transactions
   if (length[at] !== SCALAR) return length[at]!
   return value[at] === NULL_CODE ? 0 : Number(valueFor(transactions, value[at]!))
 }
 
-/** Reads of one process that are shorter than one before. */
+/** The reads that are shorter than an earlier read by the same process, each paired with that read. */
 const backwardsIn = (
   { process }: Transactions,
   all: readonly Reading[],
@@ -121,7 +121,7 @@ const backwardsIn = (
   })
 }
 
-/** Each reader before those who read a longer list: through a node between each length and the next one. */
+/** Orders each reader before the readers of longer lists. One helper node per distinct length keeps the graph linear in size. */
 const growth = (transactions: Transactions, byKey: ReadonlyMap<number, readonly Reading[]>) => {
   const edges = new Edges(transactions.size)
   for (const all of byKey.values()) {

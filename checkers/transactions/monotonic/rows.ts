@@ -1,7 +1,9 @@
 /**
- * Rows that each hold a number larger than all before and the timestamp of their transaction (Jepsen's `monotonic` of CockroachDB):
- * in the last read, which lists them by timestamp, the numbers must grow (`reordered`), none be there twice (`duplicated`), and
- * none be missing whose `add` was acknowledged before the read began (`lost`). O(rows log rows).
+ * Jepsen's `monotonic` test of CockroachDB. Each `add` inserts a row with a number larger than all earlier ones, and with
+ * its transaction's timestamp. The last read is sorted by timestamp and checked in O(rows log rows):
+ * - `reordered`: the numbers decrease.
+ * - `duplicated`: a number occurs twice.
+ * - `lost`: a number is missing although its `add` was acknowledged before the read began.
  */
 import type { Anomaly, Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
@@ -16,7 +18,7 @@ interface Row {
   readonly sts: unknown
 }
 
-/** A value as a row, in a list; none where it is not one. */
+/** Parses a value as a row. Returns a list of one row, or an empty list. */
 const rowIn = (value: unknown): readonly Row[] => {
   if (typeof value !== 'object' || value === null) return []
   const { val, sts } = value as { readonly [field in keyof Row]?: unknown }

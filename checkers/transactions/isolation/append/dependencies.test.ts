@@ -17,7 +17,7 @@ const edgesOf = (history: History): readonly (readonly [number, number, number])
   return Array.from({ length }, (_, at) => [from[at]!, relation[at]!, to[at]!] as const)
 }
 
-test('transactions that may have happened depend on each other, what failed on nothing', () => {
+test('transactions of unknown outcome get dependency edges, and failed ones do not', () => {
   expect(edgesOf(concurrent(info('ax1'), 'rx', 'rx1ax2'))).toEqual([
     [0, WW, 2],
     [1, RW, 0],

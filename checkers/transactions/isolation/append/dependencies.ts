@@ -1,7 +1,11 @@
 /**
- * The dependencies between transactions over lists: each element was appended behind the one before it (ww), a
- * read saw the append of its last element (wr) and missed the next one (rw). Reads of transactions with unknown
- * outcome do not count.
+ * Builds the dependency graph of a list-append history (Kingsbury and Alvaro, Elle, VLDB 2020):
+ * - ww: from the writer of an element to the writer of the next one;
+ * - wr: from the writer of a read's last element to the reader;
+ * - rw: from a reader to the writer of the first element that it missed.
+ *
+ * Example: T1 appends 1, T2 appends 2, and the longest read is [1 2]. If T3 reads [1], the edges include T1 -ww-> T2, T1
+ * -wr-> T3 and T3 -rw-> T2. Only the reads of ok transactions count.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
 import { Edges } from '../../../shared/graph.ts'
@@ -22,7 +26,7 @@ export const dependenciesOf = (versions: Versions, meter: Meter): Edges => {
   const { transactions, writers, begin, following, end, ambiguous, item } = versions
   const { keys, key, owner, outcome } = transactions
   const edges = new Edges(transactions.size)
-  // For each key with appends that were never read, their transactions, and those that saw all others.
+  // // For each key with unread appends: their writers, and the readers that saw every other append.
   const unread = new Map<number, { readonly by: Set<number>; readonly readers: Set<number> }>()
   eachAppend(transactions, (append, writer) => {
     if (!isUnread(versions, append) || outcome[writer] === FAIL) return

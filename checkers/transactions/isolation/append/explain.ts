@@ -1,4 +1,4 @@
-/** Why one transaction over lists comes before another one, in words, with the reads that show it. */
+/** Explains a list-append dependency in words, and names the transactions whose reads prove it. */
 import { NONE } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
 import { APPEND, ofKind, READ, readCodes } from '../columns.ts'
@@ -7,7 +7,6 @@ import { formatKey, formatList, formatRead, formatValue } from '../describe.ts'
 import type { Step } from '../paths.ts'
 import { isUnread, itemBehind, lastElement, type Versions } from './versions.ts'
 
-/** The reason of a dependency. */
 export const reasonOf = (versions: Versions, step: Step): Reason | undefined => {
   if (step.relation === WR) return seen(versions, step)
   return step.relation === RW ? unseen(versions, step) : behind(versions, step)
@@ -79,7 +78,7 @@ const behind = (versions: Versions, { from, to }: Step): Reason | undefined => {
   return undefined
 }
 
-/** The append whose element stands before that of another one, of what may have happened. */
+/** The append that precedes `append` in the version order, skipping failed ones, or NONE. */
 const appendBefore = (versions: Versions, append: number): number => {
   const { transactions, item, begin, end, following } = versions
   const key = transactions.key[append]!

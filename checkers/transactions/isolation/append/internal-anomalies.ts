@@ -1,6 +1,6 @@
 /**
- * Anomalies that one transaction shows by itself: a read that is not what its own reads and appends before it left
- * (INT of Cerone, Bernardi and Gotsman 2015), a read of what it appended only later, appends in another order.
+ * Finds anomalies within one transaction: a read that contradicts its earlier reads and appends (INT in Cerone, Bernardi and
+ * Gotsman 2015), a read of an element that it appends only later, and appends that took effect out of order.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
 import type { Tally } from '../anomaly-tally.ts'
@@ -16,7 +16,7 @@ import {
 } from '../describe.ts'
 import { eachAppend, eachRead, isUnread, type Versions } from './versions.ts'
 
-/** O(micro-operations), where a transaction touches no key very often */
+/** O(micro-operations), unless a transaction accesses one key many times. */
 export const findInternal = (versions: Versions, tally: Tally): void => {
   const { transactions, previous } = versions
   eachRead(transactions, (read, reader) => {
@@ -32,11 +32,11 @@ export const findInternal = (versions: Versions, tally: Tally): void => {
   findFuture(versions, tally)
 }
 
-/** Reads of what the transaction appended only later; its appends, however many, are not compared with each other. */
+/** Finds reads of an element that the same transaction appends only later. Appends are not compared with each other. */
 const findFuture = (versions: Versions, tally: Tally): void => {
   const { transactions, previous } = versions
   const { size, first, end, kind } = transactions
-  // The read of the same key before each micro-operation of the transaction at hand that has one.
+  // // By micro-operation of the current transaction: the previous read of the same key, if any.
   const before = new Map<number, number>()
   for (let one = 0; one < size; one++) {
     if (before.size > 0) before.clear()
@@ -70,7 +70,7 @@ const tellFuture = (
   }))
 }
 
-/** Two appends of one transaction that stand in the list the other way round, or the second one alone. */
+/** Reports two appends of one transaction if the list has them in reverse order, or has only the second. */
 const findReversed = (versions: Versions, append: number, writer: number, tally: Tally): void => {
   const { transactions, previous, item } = versions
   if (item[append] === NONE || transactions.outcome[writer] === FAIL) return
@@ -92,11 +92,11 @@ const findReversed = (versions: Versions, append: number, writer: number, tally:
   }))
 }
 
-/** What a transaction must see: all of a list where it read it before, else its end. */
+/** What a read must return: the whole list if the transaction read the key before, otherwise only a suffix. */
 interface Expectation {
-  /** The read before, or NONE. */
+  /** The previous read of the key, or NONE. */
   readonly read: number
-  /** What it appended since then, or at all. */
+  /** The elements that the transaction appended since that read, or since it began. */
   readonly appended: readonly number[]
 }
 

@@ -1,10 +1,13 @@
-/** Proves a dependency over lists from the transactions alone, without what the search for dependencies found. */
+/** Verifies a list-append dependency from the transactions alone, independently of the code that inferred it. */
 import { OK } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
 import { APPEND, ofKind, READ, readCodes, SCALAR, type Transactions } from '../columns.ts'
 import type { Step } from '../paths.ts'
 
-/** @param witnesses transactions whose reads show the order. O(reads of the key) where an append was never read */
+/**
+ * Whether the dependency holds. O(reads of the key) if an append was never read.
+ * @param witnesses transactions whose reads show the order of the appends
+ */
 export const provesAppend = (
   transactions: Transactions,
   { from, to, relation }: Step,
@@ -31,11 +34,11 @@ export const provesAppend = (
   })
 }
 
-/** Whether a list has an element before a place; nothing stands before every place. */
+/** Whether `code` occurs in the list before index `place`. An undefined `code` precedes every element. */
 const stands = (list: Int32Array, code: number | undefined, place: number): boolean =>
   place >= 0 && (code === undefined || (list.includes(code) && list.indexOf(code) < place))
 
-/** The lists that a transaction read of a key, where it is known to have committed. */
+/** The lists that a transaction read from key `place`. Empty unless the transaction is ok. */
 const listsOf = (transactions: Transactions, one: number, place: number): Int32Array[] =>
   transactions.outcome[one] === OK
     ? ofKind(transactions, one, READ)
@@ -43,7 +46,7 @@ const listsOf = (transactions: Transactions, one: number, place: number): Int32A
         .map((read) => readCodes(transactions, read))
     : []
 
-/** Whether nobody read a value of a key, of those who are known to have committed. */
+/** Whether no ok transaction read the element `code` from key `place`. */
 const isUnread = (transactions: Transactions, place: number, code: number): boolean => {
   const { size, first, end, kind, outcome, key, length, value, names } = transactions
   const looked = new Map<number, number>()

@@ -1,6 +1,6 @@
 /**
- * Anomalies that single reads of lists show, without a cycle: aborted and intermediate reads (G1a, G1b of Adya),
- * values that nobody appended, elements that repeat, orders that no one list can have had.
+ * Finds list-append anomalies that need no cycle: aborted and intermediate reads (Adya's G1a and G1b), garbage reads,
+ * duplicate elements and incompatible orders.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
 import type { Meter } from '../../../shared/limits.ts'
@@ -25,7 +25,7 @@ export const findWrongReads = (versions: Versions, tally: Tally, meter: Meter): 
   const isMarked = Uint8Array.from(garbage, (place, spine) =>
     place === NONE && aborted[spine] === NONE && repeated[spine] === NONE ? 0 : 1,
   )
-  /** Keys whose orders were told to be incompatible. */
+  /** Keys for which an incompatible order was already reported. */
   const told = new Set<number>()
   eachRead(transactions, (read, reader, length) => {
     meter.step()
@@ -41,7 +41,7 @@ export const findWrongReads = (versions: Versions, tally: Tally, meter: Meter): 
   })
 }
 
-/** Whether a list begins with what it began with. */
+/** Reports a read that does not start with the list's initial elements. */
 const checkBeginning = (
   transactions: Transactions,
   read: number,
@@ -59,7 +59,7 @@ const checkBeginning = (
   }))
 }
 
-/** Elements that cannot be where a read shows them. */
+/** Reports the aborted, garbage and duplicate elements of a read. */
 const findMarked = (
   { transactions, writers }: Versions,
   marks: Marks,
@@ -136,15 +136,15 @@ const findIntermediate = (
 }
 
 /**
- * What is wrong with the lists that were read, found once for all reads that are prefixes of each other: for each spine the place
- * of the first element of which something holds, or NONE.
+ * By spine: the index of the first invalid element of each kind, or NONE. All reads of a spine are prefixes of it, so each
+ * spine is scanned only once.
  */
 interface Marks {
-  /** Nobody appended it. */
+  /** No transaction appended the element. */
   readonly garbage: Int32Array
-  /** It was appended by a transaction that failed. */
+  /** A failed transaction appended the element. */
   readonly aborted: Int32Array
-  /** It stands there a second time, although it was appended once. */
+  /** The element occurs a second time, although it was appended once. */
   readonly repeated: Int32Array
 }
 

@@ -1,6 +1,6 @@
 /**
- * Lost updates, where two transactions read the same version of a list and both appended to it (P4 of Berenson et
- * al. 1995), and updates of a version that was never committed.
+ * Finds lost updates, where two transactions read the same version of a list and both append to it (P4 in Berenson et al.
+ * 1995), and dirty updates, where a committed append follows an aborted one.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { Tally } from '../anomaly-tally.ts'
@@ -12,7 +12,7 @@ import { eachAppend, itemBehind, type Versions } from './versions.ts'
 export const findLostUpdates = (versions: Versions, tally: Tally): void => {
   const { transactions, end, following, item } = versions
   const { key, length, outcome, keys } = transactions
-  // The first read of each version, by the item that comes next, that its transaction appended to.
+  // // By version, identified by its next item: the first read of it by a transaction that then appended to the key.
   const taken = new Int32Array(following.length).fill(NONE)
   const takenLast = new Int32Array(keys).fill(NONE)
   eachAppend(transactions, (append, writer) => {
@@ -21,7 +21,7 @@ export const findLostUpdates = (versions: Versions, tally: Tally): void => {
     if (read === NONE) return
     const elements = Math.max(0, length[read]!)
     const next = itemBehind(versions, read, elements)
-    // A read of what the transaction appended only later is no read before its update.
+    // // If the read already contains this append, it is a future read and not a lost update.
     if (next === NONE || (item[append] !== NONE && item[append]! < next)) return
     const last = next === end[key[read]!]
     const first = last ? takenLast[key[read]!]! : taken[next]!
@@ -40,7 +40,7 @@ export const findLostUpdates = (versions: Versions, tally: Tally): void => {
   })
 }
 
-/** The first read of the key by a transaction that then appends to it for the first time; NONE without one. */
+/** The transaction's first read of the key, if only reads of the key precede `append`. Otherwise NONE. */
 const firstRead = ({ transactions, previous }: Versions, append: number): number => {
   let first = NONE
   for (let at = previous[append]!; at !== NONE; at = previous[at]!) {

@@ -1,6 +1,10 @@
 /**
- * The order in which the elements of each list were appended: that of the longest list that was read, for lists
- * only grow at their end (Elle, section 4). What was appended and never read comes behind all that was.
+ * Infers the version order of each list (Elle, section 4). Lists only grow at the end, so the longest read of a key gives
+ * the order of its appends. Unread appends come after all others, in unknown order.
+ *
+ * Example: 1, 2 and 3 are appended, and the reads are [2] and [2 1]. The order is 2, 1, and then the unread 3.
+ *
+ * An "item" is an index into `lists.items`. A "spine" is a stored list that reads are prefixes of (`core/history/lists.ts`).
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { Lists } from '../../../core/history/lists.ts'
@@ -14,23 +18,23 @@ export interface Versions extends Chains {
   readonly writers: Writers
   /** The micro-operation that read the longest list of each key, or NONE where all were empty. */
   readonly longest: Int32Array
-  /** Behind which item of `lists.items` the order of each key ends, and where it begins. */
+  /** By key: its version order is the range [begin, end) of `lists.items`. */
   readonly begin: Int32Array
   readonly end: Int32Array
   /**
-   * For each item of an order the append of that element, or of the first element behind it, whose transaction
-   * may have happened: NONE where there is none. An element that stands there twice counts once.
+   * By item: the first append at or after it whose transaction did not fail, or NONE. An element that occurs twice counts
+   * only at its first position.
    */
   readonly following: Int32Array
-  /** The item of each append in the order of its key, or NONE where it was never read. */
+  /** By append: its item in the version order, or NONE if the longest read does not contain it. */
   readonly item: Int32Array
-  /** How many elements each spine begins with as the order of its key does. */
+  /** By spine: the length of its common prefix with the version order of its key. */
   readonly common: Int32Array
-  /** How many elements of each spine were read. */
+  /** By spine: the length of its longest read. */
   readonly read: Int32Array
   /** 1 for appends that were read, but only in lists that contradict the order of their key. */
   readonly apart: Uint8Array
-  /** 1 for appends of a value that was appended to the key several times: nobody can tell them apart. */
+  /** 1 for appends whose value is not unique for their key. */
   readonly ambiguous: Uint8Array
 }
 
@@ -91,24 +95,24 @@ const inCommon = (
   return same
 }
 
-/** Whether nobody read what was appended, so that it comes behind all that was read. */
+/** Whether no read saw the append, which puts it after all appends that were read. */
 export const isUnread = ({ item, ambiguous, apart }: Versions, append: number): boolean =>
   item[append] === NONE && ambiguous[append] === 0 && apart[append] === 0
 
-/** Calls a function with every read of a list by a transaction that is known to have committed. */
+/** Visits every read of every ok transaction. */
 export const eachRead = (
   { size, first, end, kind, length, outcome }: Transactions,
   visit: (read: number, reader: number, length: number) => void,
 ): void => {
   for (let one = 0; one < size; one++) {
     if (outcome[one] !== OK) continue
-    // A read of nothing is one of the empty list.
+    // // A read of nil counts as the empty list.
     for (let at = first[one]!; at < end[one]!; at++)
       if (kind[at] === READ) visit(at, one, length[at] === SCALAR ? 0 : length[at]!)
   }
 }
 
-/** Calls a function with every append, whatever became of it. */
+/** Visits every append, whatever the outcome of its transaction. */
 export const eachAppend = (
   { size, first, end, kind }: Transactions,
   visit: (append: number, writer: number) => void,
@@ -136,7 +140,7 @@ const longestReads = (
 export const lastElement = ({ names, value }: Transactions, read: number, length: number): number =>
   names.lists.items[names.lists.start.items[value[read]!]! + length - 1]!
 
-/** The item behind the version that was read in the order of its key, which may be its end; NONE where it has none. */
+/** The item after a read's last element, which may be the key's `end`. NONE if the read is not a prefix of the version order. */
 export const itemBehind = (
   { transactions: { key, value }, begin, common }: Versions,
   read: number,

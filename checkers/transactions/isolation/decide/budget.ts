@@ -1,7 +1,7 @@
-/** Limits a part of a check by its steps, so that the same history gives the same result on every machine. */
+/** Limits part of a check by counting steps instead of time, so that a history gives the same result on every machine. */
 import type { Meter } from '../../../shared/limits.ts'
 
-/** Steps between two looks at the limits of the whole check. */
+/** How many steps pass between polls of the time and memory limits. */
 const POLL_STEPS = 100_000
 
 class OutOfSteps extends Error {

@@ -1,6 +1,6 @@
 /**
- * Lists everything that a level asks of the order of a few transactions, each with its reason in words. The transactions
- * are called T1, T2, … in the order of their invocations. O(transactions² + reads · writers)
+ * Lists every constraint that a level puts on the order of a few transactions, each with a readable reason. The transactions
+ * are named T1, T2, … in invocation order. O(transactions² + reads · writers)
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { pluralize } from '../../../shared/format.ts'
@@ -11,7 +11,7 @@ import { NEVER, type Part, precedes, rangeOf } from './footprints.ts'
 import { type Level, Moments, SESSION } from './levels.ts'
 import type { Problem } from './read-footprints.ts'
 
-/** One moment comes before another. A fact from a moment to itself only has its words. */
+/** Moment `from` precedes moment `to`. If they are equal, the fact orders nothing and only carries its text. */
 export interface Fact {
   readonly from: number
   readonly to: number
@@ -19,11 +19,11 @@ export interface Fact {
   readonly why: string
 }
 
-/** Its `why` applies where the other alternatives are impossible. */
+/** One option of a `Choice`. Its `why` is the text used when all other options are ruled out. */
 export interface Alternative extends Fact {
-  /** Its words where it is a case of a proof. */
+  /** The text used when a case split assumes this alternative. */
   readonly assumed: string
-  /** With partial views, "R did not see V" does not put R before V. It only forbids the opposite. */
+  /** In the `parallel` view, "R did not see V" does not order R before V. It only forbids that R sees V. */
   readonly isNoEdge?: boolean
   /** What else must hold in this case. */
   readonly choices?: readonly Choice[]

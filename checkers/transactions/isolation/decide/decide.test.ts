@@ -1,4 +1,4 @@
-/** The search for an order of commits against brute force, on short histories and inside long ones. */
+/** Compares the commit-order search with brute force, on short histories alone and embedded in long ones. */
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../../core/checker.ts'
 import { History } from '../../../core/history/history.ts'
@@ -81,7 +81,7 @@ describe('short histories', () => {
     }
   })
 
-  test('get the same verdict if the search prunes first, and a core without an order', () => {
+  test('get the same verdict if the search prunes first, and every core is unsatisfiable', () => {
     for (const seed of seeds(RUNS * 2)) {
       const name = names[seed % names.length]!
       const history = smallHistory(seed, seed % 5 === 0 ? { values: 4 } : {})
@@ -127,11 +127,11 @@ describe('long histories', () => {
     ['strong-snapshot-isolation', { snapshots: true }],
     ['strong-session-serializable', { lag: 30 }],
     ['snapshot-isolation', { snapshots: true, lag: 30 }],
-  ])('of a correct database keep %s: %j', (level, more) => {
+  ])('from a correct database satisfy %s: %j', (level, more) => {
     expect(rwRegister(level)(historyOf({ ...long, ...more }), unlimited).valid).toBe(true)
   })
 
-  test('get the verdict of a few transactions in their middle', () => {
+  test('get the same verdict as the short history that is embedded in them', () => {
     const verdicts = seeds(RUNS / 5).map((seed) => {
       const level = seed % 2 === 0 ? 'serializable' : 'snapshot-isolation'
       const drawn = smallHistory(seed, { transactions: 8, keys: 3, staleReads: 4, faults: 0 })
@@ -172,7 +172,7 @@ describe('long histories', () => {
   })
 })
 
-test('a proof says what each step follows from', () => {
+test('a proof lists the premises of each step', () => {
   const skewed = historiesOf('rw-register').concurrent('wx1wy1', 'rx1wy2', 'ry1wx2')
   expect(proofOf(rwRegister('serializable')(skewed, unlimited))).toMatchObject({
     type: 'G2-item',
@@ -186,7 +186,7 @@ test('a proof says what each step follows from', () => {
   })
 })
 
-test('thousands of reads of the initial state need no search against thousands of later writes', () => {
+test('thousands of reads of the initial state and thousands of unread appends are checked quickly', () => {
   const events = seeds(6000).flatMap((process) => {
     const value = [process < 3000 ? ['append', 'x', process] : ['r', 'x', []]]
     return (['invoke', 'ok'] as const).map((type) => ({ type, process, f: 'txn', value }))
@@ -207,7 +207,7 @@ test.each([
   expect(check(historiesOf('rw-register').oneByOne(...texts), unlimited).valid).toBe('unknown')
 })
 
-test('two appends that nobody read must not overlap under snapshot isolation', () => {
+test('two transactions with unread appends to one key must not overlap under snapshot isolation', () => {
   const history = historiesOf('list-append').concurrent('ryax1az1', 'rzax2ay1')
   expect(listAppend('prefix')(history, unlimited).valid).toBe(true)
   expect(listAppend('snapshot-isolation')(history, unlimited).valid).toBe(false)
@@ -220,7 +220,7 @@ describe('a tolerated anomaly', () => {
   const writeSkew = ['rxwy1', 'rywx1']
   const readSkew = ['wa1wb1', 'ra1rb']
 
-  test('is no violation, and a note says what holds instead', () => {
+  test('is not a violation, and a note says which level holds instead', () => {
     expect(check(['G2'], ...writeSkew)).toMatchObject({
       valid: true,
       notes: [expect.stringMatching(/serializable itself does not hold.* keeps strong-snapshot/)],
@@ -230,7 +230,7 @@ describe('a tolerated anomaly', () => {
     expect(check(['internal'], 'wx1rx').valid).toBe(true)
   })
 
-  test('hides no other one', () => {
+  test('does not hide other anomalies', () => {
     expect(check(['G2-item'], ...writeSkew, ...readSkew).valid).toBe(false)
     expect(check(['G-single-item'], ...readSkew, 'wx1wy1', 'rx1wy2', 'ry1wx2')).toMatchObject({
       anomalies: [{ type: 'G2-item' }],

@@ -1,4 +1,4 @@
-/** Decides levels one after another, and remembers what each search has shown about the others. */
+/** Decides levels one at a time, and remembers what each search implies for the other levels. */
 import { impossible, weakerThan } from '../../../shared/isolation-lattice.ts'
 import type { Meter } from '../../../shared/limits.ts'
 import type { Tally } from '../anomaly-tally.ts'
@@ -14,7 +14,7 @@ export class Decider {
   readonly proven = new Set<string>()
   /** The steps that all searches have taken. */
   steps = 0
-  /** The levels that have no order. */
+  /** The levels for which no valid commit order exists. */
   private refuted: ReadonlySet<string> = new Set()
   private unreported: Refutation[] = []
 
@@ -28,7 +28,7 @@ export class Decider {
   }
 
   /**
-   * Searches for an order, unless the level is decided already or is none that has one.
+   * Searches for a commit order, unless the level is already decided or is not in `levels`.
    * @param steps see `searchOrder`
    * @throws OutOfLimits
    */
@@ -36,7 +36,7 @@ export class Decider {
     const declared = levels.get(name)
     if (declared === undefined || this.proven.has(name) || this.refuted.has(name)) return
     if (declared.allowsPhantoms && this.problem.scans.length > 0) {
-      // Such a level still forbids a predicate read to see what is not committed.
+      // // A level that allows phantoms still forbids predicate reads of uncommitted data.
       this.decide('read-committed', steps)
       if (!this.proven.has('read-committed')) return
     }
@@ -61,7 +61,7 @@ export class Decider {
   }
 
   /**
-   * Adds an anomaly for each refuted level that no known anomaly breaks. It does not throw OutOfLimits.
+   * Adds an anomaly for each refuted level that no known anomaly already violates. Never throws OutOfLimits.
    * @param known the types of the anomalies in other tallies
    */
   report(known: readonly string[], tally: Tally): void {
@@ -88,13 +88,13 @@ export class Decider {
   }
 
   private addRefutation(level: Level, core: readonly number[]): void {
-    // These views have no level with sessions or real time, which were only the search's assumptions.
+    // // These views have no session or real-time variant, so this refutes only an assumption of the search.
     if (level.given !== NO_ORDER && (level.view === 'prefix' || level.view === 'parallel')) return
     this.unreported.push({ level, core })
     this.refuted = new Set([...this.refuted, ...impossible([anomalyType(level)])])
   }
 
-  /** A store can replay only the views in which a transaction reads one state of it. */
+  /** Replays the order. Views in which a transaction does not read from one snapshot cannot be replayed, and pass unchecked. */
   private verifies(level: Level, order: Int32Array): boolean {
     if (!readsLatest(level.view)) return true
     const { original } = this.problem.footprints

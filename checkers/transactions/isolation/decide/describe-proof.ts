@@ -1,11 +1,11 @@
-/** Puts a proof into words: one sentence, and numbered steps if one conclusion rests on another. */
+/** Formats a proof as a one-sentence summary, plus numbered steps if one conclusion depends on another. */
 import { PASS } from '../../../shared/relations.ts'
 import { shortened } from '../describe.ts'
 import { name } from './constraints.ts'
 import type { Moments } from './levels.ts'
 import type { Claim, Proof } from './refute.ts'
 
-/** "A transaction begins before it commits" needs no words. */
+/** A PASS claim only says that a transaction begins before it commits, so it is not printed. */
 const needsWords = ({ relation }: Claim): boolean => relation !== PASS
 
 const countCases = (proof: Proof): number =>
@@ -43,7 +43,7 @@ class Writer {
 
   /**
    * @param path the numbers of the enclosing cases
-   * @param numbers the steps that were told in these cases
+   * @param numbers the step number of each claim already printed in these cases
    */
   write(proof: Proof, path: readonly number[], numbers: Map<Claim, number>): void {
     const indent = '  '.repeat(path.length)
@@ -65,7 +65,7 @@ class Writer {
     }
   }
 
-  /** Tells each claim once, after those from which it follows. @returns their numbers */
+  /** Prints each claim once, after its premises. @returns the step numbers of the claims */
   private tell(claims: readonly Claim[], indent: string, numbers: Map<Claim, number>): string {
     const told = [...new Set(claims)].filter(needsWords).map((claim) => {
       if (!numbers.has(claim)) {

@@ -1,4 +1,4 @@
-/** Turns transactions without an order into an anomaly: it minimizes them, proves the contradiction, and names it. */
+/** Turns an unsatisfiable core into an anomaly: minimizes its transactions, proves the contradiction and names it. */
 import type { Anomaly } from '../../../core/checker.ts'
 import { NONE, OK } from '../../../core/history/history.ts'
 import { type Meter, OutOfLimits, unlessOutOfLimits } from '../../../shared/limits.ts'
@@ -15,35 +15,35 @@ import type { Problem } from './read-footprints.ts'
 import { type Proof, refute } from './refute.ts'
 import { searchOrder } from './search.ts'
 
-/** Transactions that the minimizer may search in all. Beyond them a proof stays longer than it must be. */
+/** The minimizer's budget, in transactions summed over all its searches. If it runs out, the proof is not minimal. */
 const MINIMIZER_TRANSACTIONS = 300_000
-/** The steps of one search of the minimizer, and those of one proof. */
+/** The step budgets for one search of the minimizer and for one proof. */
 const SEARCH_STEPS = 3_000_000
 const PROOF_STEPS = 50_000_000
-/** A proof for more transactions is not put into words. */
+/** Cores with more transactions than this get no written proof. */
 const LONGEST_PROOF = 400
 
-/** Transactions that have no order at a level. */
+/** A set of transactions that has no valid commit order at a level. */
 export interface Refutation {
   readonly level: Level
   readonly core: readonly number[]
 }
 
-/** The cycle that every order contains, if a view is impossible. */
+/** The class of cycle that every version order must contain if the view is refuted. */
 const cycleTypes: Readonly<Record<Exclude<View, 'committed' | 'prefix'>, string>> = {
   parallel: 'G-single',
   snapshot: 'G-nonadjacent',
   serializable: 'G2',
 }
 
-/** The weakest anomaly that is certain where a level has no order. */
+/** The weakest anomaly that must exist if the level is refuted. */
 export const anomalyType = ({ view, given, allowsPhantoms }: Level): string => {
   if (view === 'prefix') return allowsPhantoms ? 'long-fork' : 'long-fork-predicate'
   const cycle = view === 'committed' ? 'G1c' : `${cycleTypes[view]}${allowsPhantoms ? '-item' : ''}`
   return `${cycle}${['', '-process', '-realtime'][given]}`
 }
 
-/** Never throws OutOfLimits: when the limits end, the anomaly only has more transactions or fewer words. */
+/** Never throws OutOfLimits. If a limit is reached, the anomaly is less minimized or lacks its written proof. */
 export const explain = (problem: Problem, refutation: Refutation, meter: Meter): Anomaly => {
   const { transactions, footprints } = problem
   const members = minimizeCore(footprints, refutation, meter)
@@ -56,7 +56,7 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
       () => undefined,
     )
   }
-  // The weakest level that these transactions break names the anomaly.
+  // // Name the anomaly after the weakest level that these transactions violate.
   let { level } = refutation
   const weaken = (changes: readonly Partial<Level>[]): void => {
     const weaker = changes.map((change) => ({ ...level, ...change }))
@@ -98,7 +98,7 @@ export const explain = (problem: Problem, refutation: Refutation, meter: Meter):
   }
 }
 
-/** The type of a read that no version explains, whatever the order. */
+/** The anomaly type, if the core is one transaction with a read that no version explains in any order. */
 const findWrongRead = (part: Footprints, { given }: Level): string | undefined => {
   if (part.size > 1 || given !== NO_ORDER) return undefined
   const versionsOf = (source: number) => (source < 0 ? part.candidates[~source]! : [source])
@@ -125,7 +125,7 @@ const minimizeCore = (
   })
 }
 
-/** Where two of the transactions append to a list, its longest read shows their order. */
+/** For each list that two of the transactions append to, the transaction with the longest read, which shows their order. */
 const findListReaders = (transactions: Transactions, part: Footprints): readonly number[] => {
   const { owner, kind, key, length, outcome } = transactions
   if (part.rank === undefined) return []

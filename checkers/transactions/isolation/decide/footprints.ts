@@ -1,15 +1,15 @@
 /**
- * What the search needs to know of each transaction: the versions that it leaves, and which versions each of its reads
- * may have seen. Registers, lists and predicate reads all take this form.
+ * The input of the search: the versions that each transaction installs, and the versions that each of its reads may have
+ * seen. Registers, lists and predicate reads are all reduced to this form.
  *
- * Failed transactions are left out. A transaction of unknown outcome has no reads and no end, so it can always commit
- * last, which is the same as not committing.
+ * Failed transactions are left out. A transaction of unknown outcome has no reads and never completes, so it can always
+ * commit last, which is equivalent to not committing.
  */
 import { Ints, NONE } from '../../../core/history/typed-arrays.ts'
 import { appendTo, numberFor } from '../../../core/maps.ts'
 import { type Given, type Level, REAL_TIME, SESSION } from './levels.ts'
 
-/** The end of a transaction of unknown outcome, and the rank of a version that no list shows. */
+/** The completion time of a transaction of unknown outcome, and the rank of a version that no list read shows. */
 export const NEVER = 2 ** 31 - 1
 
 export interface Footprints {
@@ -21,14 +21,14 @@ export interface Footprints {
   /** Positions in the history. */
   readonly invoked: Int32Array
   readonly completed: Int32Array
-  /** If not, the positions of different processes are only a guess. */
+  /** If false, the order of events across processes is only a guess. */
   readonly hasRealTime: boolean
 
   /** The number of keys. Version `k` is the initial version of key `k`; the written versions follow. */
   readonly keys: number
   /** The number of each key in `Transactions`. */
   readonly originalKey: Int32Array
-  /** A transaction leaves the versions from `firstVersion[one]` to below `firstVersion[one + 1]`. */
+  /** Transaction `one` installs the versions in [firstVersion[one], firstVersion[one + 1]). */
   readonly firstVersion: Int32Array
   /** By version. An initial version has the writer NONE. */
   readonly writer: Int32Array
@@ -49,7 +49,7 @@ export interface Footprints {
   readonly candidates: readonly (readonly number[])[]
 }
 
-/** Whether the given order puts one transaction before another. */
+/** Whether `one` precedes `other` in the given order (session or real time). */
 export const precedes = (
   { process, invoked, completed }: Footprints,
   given: Given,
@@ -60,7 +60,7 @@ export const precedes = (
   (given === REAL_TIME || (given === SESSION && process[one] === process[other]))
 
 /**
- * Whether the given order alone keeps a transaction from seeing a version.
+ * Whether the given order alone rules out that `reader` saw `version`: it was written later, or already overwritten.
  * @param others transactions that write the version's key
  */
 export const isHidden = (
@@ -80,10 +80,10 @@ export const isHidden = (
   )
 }
 
-/** Up to so many candidates of a read, a proof discusses each one. Of more it discusses only those that are not hidden. */
+/** If a read has at most this many candidates, a proof covers all of them. Otherwise it skips the hidden ones (`isHidden`). */
 export const FEW_CANDIDATES = 4
 
-/** Collects the reads of one transaction after another. */
+/** Builds the read columns of `Footprints`, one transaction at a time. */
 export class ReadColumns {
   readonly candidates: (readonly number[])[] = []
   private readonly first: Int32Array
@@ -129,18 +129,18 @@ export class ReadColumns {
   }
 }
 
-/** The numbers from `first[one]` to below `first[one + 1]`. */
+/** The integers in [first[one], first[one + 1]). */
 export const rangeOf = (first: Int32Array, one: number): number[] =>
   Array.from({ length: first[one + 1]! - first[one]! }, (_, at) => first[one]! + at)
 
 export interface Part extends Footprints {
-  /** By read: how many of its candidates are missing, because the given order hides them. */
+  /** By read: how many of its candidates were dropped because the given order rules them out. */
   readonly hidden: ReadonlyMap<number, number>
 }
 
 /**
- * Some of the transactions, without the reads that may have seen one of the others. If these have no order that keeps
- * the given one, then the whole history has none.
+ * Restricts the footprints to `members`, and drops each read that may have seen a non-member. If the result has no valid
+ * commit order, then the whole history has none.
  * @param members in ascending order
  */
 export const restrict = (

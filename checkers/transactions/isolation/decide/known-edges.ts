@@ -1,4 +1,4 @@
-/** The graph with which a search starts: what is certain about the order of the moments. O(reads + writes + events) */
+/** Builds the initial graph of the search from the orderings that are already known. O(reads + writes + events) */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { appendTo } from '../../../core/maps.ts'
 import { bucketSort, sortedIndices } from '../../../shared/sorting.ts'
@@ -8,9 +8,9 @@ import { type Given, Moments, REAL_TIME, readsLatest, SESSION, type View } from 
 import { KNOWN, OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
 
 export interface Start {
-  /** Its nodes are the moments, then points in time, then hubs between many readers and writers. It is not sorted yet. */
+  /** The nodes are the moments, then the points in time, then the hubs (see `findCrowdedVersions`). Not sorted yet. */
   readonly graph: OrderedGraph
-  /** All nodes, in the order in which the database has probably worked. */
+  /** All nodes, in the order in which the database probably executed them. */
   readonly preferred: Int32Array
 }
 
@@ -44,12 +44,12 @@ export const buildGraph = (
   return { graph, preferred }
 }
 
-/** More readers and more writers than these are linked through a node of their own. */
+/** A version gets a hub node if it has more than this many readers and more than this many later writers. */
 const FEW = 8
 
 /**
- * Whoever read the last version of a key whose place is known comes before all writers of the others. For a register
- * that is the initial version. The search would find such pairs one by one, and there can be quadratically many.
+ * Every reader of a key's last ordered version precedes every writer of its unordered versions. For a register, that is the
+ * initial version. There can be quadratically many such pairs, so they are linked through one hub node.
  */
 const findCrowdedVersions = (
   footprints: Footprints,
@@ -81,7 +81,7 @@ const sortEvents = ({ size, invoked, completed }: Footprints): Int32Array => {
   let last = 0
   for (let one = 0; one < size; one++)
     last = Math.max(last, completed[one] === NEVER ? invoked[one]! : completed[one]!)
-  // A few transactions of a long history are sorted by comparison.
+  // // For a small subset of a long history, a comparison sort is cheaper than an array indexed by position.
   if (last > size * 64) {
     const times = [...invoked, ...completed]
     const order = sortedIndices(times).filter((at) => times[at] !== NEVER)
@@ -108,9 +108,9 @@ const countPoints = (events: Int32Array): number => {
 }
 
 /**
- * Real time needs three edges a transaction: its commit leads to a point in time, each point leads to the next, and
- * the latest point leads to its begin.
- * @returns the preferred order: commits as their transactions completed, and those of unknown outcome last
+ * Real-time order takes three edges per transaction: from its commit to a point in time, from that point to the next, and
+ * from the latest earlier point to its begin.
+ * @returns the preferred order: transactions in completion order, with those of unknown outcome last
  */
 const addEvents = (
   graph: OrderedGraph,
@@ -173,7 +173,7 @@ const findUpdates = (footprints: Footprints, view: View): Int32Array => {
   return next
 }
 
-/** Appends that nobody read come after all others. @returns the writer of the next version by version, or NONE */
+/** Adds the ww edges of lists, with unread appends last. @returns the writer of the next version by version, or NONE */
 const addVersionOrder = (
   graph: OrderedGraph,
   { keys, key, writer }: Footprints,

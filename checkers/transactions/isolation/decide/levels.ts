@@ -1,16 +1,16 @@
-/** The isolation levels that hold exactly if some order of commits explains all reads. */
+/** The isolation levels that hold if and only if some commit order explains all reads. */
 
 /**
- * What a transaction sees of those that committed before it (Cerone, Bernardi and Gotsman, CONCUR 2015):
+ * Which of the earlier commits a transaction sees (Cerone, Bernardi and Gotsman, CONCUR 2015):
  * - `serializable`: all of them;
- * - `prefix`: those that committed before its snapshot;
- * - `snapshot`: the same, and two writers of a key never overlap;
- * - `parallel`: those that it read from or overwrote, and all that these saw;
- * - `committed`: any of them, for each read anew.
+ * - `prefix`: all commits before its snapshot;
+ * - `snapshot`: as `prefix`, and two writers of a key never overlap;
+ * - `parallel`: the transactions that it read from or overwrote, transitively;
+ * - `committed`: any of them, chosen separately for each read.
  */
 export type View = 'committed' | 'parallel' | 'prefix' | 'snapshot' | 'serializable'
 
-/** Which order of the history the commits must keep. Each one includes the lower ones. */
+/** The "given order": the order from the history that the commit order must respect. Each includes the lower ones. */
 export const NO_ORDER = 0
 export const SESSION = 1
 export const REAL_TIME = 2
@@ -19,7 +19,7 @@ export type Given = typeof NO_ORDER | typeof SESSION | typeof REAL_TIME
 export interface Level {
   readonly view: View
   readonly given: Given
-  /** The rows that a predicate read did not return are not judged. */
+  /** If set, the rows that a predicate read did not return are not checked. */
   readonly allowsPhantoms?: true
 }
 
@@ -44,8 +44,8 @@ export const levels: ReadonlyMap<string, Level> = new Map<string, Level>([
 export const readsLatest = (view: View): boolean => view !== 'parallel' && view !== 'committed'
 
 /**
- * Numbers the moments that are put in order. With snapshots a transaction has two, its begin and its commit. Otherwise
- * both are one moment.
+ * Numbers the "moments", which are the events that the search orders. With snapshots, a transaction has two: its begin and
+ * its commit. Otherwise they are a single moment.
  */
 export class Moments {
   private readonly shift: number

@@ -1,14 +1,19 @@
 /**
- * A directed graph that keeps its nodes in a topological order while edges come and go.
+ * A directed graph that maintains a topological order as edges are added and removed (Marchetti-Spaccamela, Nanni and
+ * Rohnert 1996; Pearce and Kelly 2006).
  *
- * An edge against the order needs a search only between the positions of its ends. The nodes that the search finds then
- * move past the other end (Marchetti-Spaccamela, Nanni and Rohnert 1996; Pearce and Kelly 2006). Removing an edge costs
- * O(1) and moves nothing.
+ * A new edge that points backwards needs a search only between the positions of its ends. If the search from its target
+ * reaches its source, the edge would close a cycle. Otherwise the nodes found move past the source, or the source and its
+ * ancestors move before the target if they are fewer.
+ *
+ * Example: the order is a, b, c, d, with the edge a -> b. Inserting c -> a gives c, a, b, d.
+ *
+ * An insertion is linear in the nodes between the two positions and their edges. Removing the newest edge is O(1).
  */
 import { doubled, NONE } from '../../../core/history/typed-arrays.ts'
 import type { Budget } from './budget.ts'
 
-/** Labels from 0 on are literals of the solver. This one marks an edge that the reads alone prove. */
+/** Edge labels >= 0 are solver literals. KNOWN marks an edge that follows from the reads alone. */
 export const KNOWN = -1
 export const SESSION_EDGE = -2
 export const REAL_TIME_EDGE = -3
@@ -19,23 +24,23 @@ const BYTES_A_NODE = 40
 const BYTES_AN_EDGE = 20
 
 export class OrderedGraph {
-  /** By node, and its inverse. */
+  /** The position of each node, and the node at each position. */
   readonly position: Int32Array
   readonly nodeAt: Int32Array
-  /** No node before this position has moved since its reader reset it. */
+  /** The lowest position that has changed since the caller last reset this field. */
   changedFrom = 0
 
   edges = 0
   from: Int32Array
   to: Int32Array
   label: Int32Array
-  /** The edges that leave a node form a linked list, and so do those that enter it. */
+  /** Each node has a linked list of incoming edges and one of outgoing edges. */
   readonly firstIn: Int32Array
   nextIn: Int32Array
   private readonly firstOut: Int32Array
   private nextOut: Int32Array
 
-  /** A node is marked if it has the number of the present search. */
+  /** A node is marked if its entry equals `search`, so marks never need clearing. */
   private readonly mark: Int32Array
   private search = 0
   private readonly queue: Int32Array
@@ -99,7 +104,7 @@ export class OrderedGraph {
     this.firstIn[this.to[edge]!] = this.nextIn[edge]!
   }
 
-  /** Removes the edges of a node that have a label. */
+  /** Removes the node's incoming and outgoing edges that have this label. */
   removeAround(node: number, label: number): void {
     for (let edge = this.firstOut[node]!; edge !== NONE; edge = this.nextOut[edge]!)
       if (this.label[edge] === label) this.label[edge] = REMOVED
@@ -107,7 +112,7 @@ export class OrderedGraph {
       if (this.label[edge] === label) this.label[edge] = REMOVED
   }
 
-  /** The edges of a shortest path. @param below only edges that are older than this one count */
+  /** The edges of a shortest path, last edge first. @param below use only edges older than this one */
   findPath(start: number, goal: number, below = this.edges): number[] | undefined {
     const { mark, queue, reachedBy, position, firstOut, nextOut, to, label } = this
     const search = ++this.search
@@ -135,9 +140,9 @@ export class OrderedGraph {
   }
 
   /**
-   * Sorts all nodes by a depth-first search: each one comes as in `preferred`, but after its ancestors. O(nodes + edges)
-   * @param breakCycle gets the edges of a cycle, and returns whether it has removed one of them
-   * @returns false if a cycle stays. Then the order has not changed.
+   * Sorts topologically by depth-first search, following `preferred` as far as the edges allow. O(nodes + edges)
+   * @param breakCycle receives the edges of a cycle, and returns whether it removed one of them
+   * @returns false if a cycle remains, in which case the order is unchanged
    */
   sort(preferred: Int32Array, breakCycle: (cycle: number[]) => boolean): boolean {
     const { size, mark, queue: stack, reachedBy: edgeAt, firstIn, nextIn, from, label } = this
@@ -175,7 +180,7 @@ export class OrderedGraph {
     return true
   }
 
-  /** Marks a node and its ancestors behind a position. @returns false as soon as they are `most` */
+  /** Marks `start` and its ancestors at positions >= `low`. @returns false as soon as it has marked `most` nodes */
   private markAncestors(start: number, low: number, most: number): boolean {
     const { mark, queue, position, firstIn, nextIn, from, label } = this
     const search = ++this.search
@@ -193,7 +198,7 @@ export class OrderedGraph {
     return true
   }
 
-  /** Walks from one position to another, and carries the marked nodes to the end. Both groups keep their order. */
+  /** Moves the marked nodes between `first` and `last` to the `last` end. Both groups keep their relative order. */
   private moveMarked(first: number, last: number, step: 1 | -1, search: number): void {
     const { nodeAt, position, mark, queue } = this
     let [free, carried] = [first, 0]

@@ -1,12 +1,14 @@
 /**
- * Adds every edge whose alternative would close a cycle, until there is none left (Tan et al., Cobra, OSDI 2020). If R
- * read x from W, and V writes x too:
+ * Adds every edge whose alternative would close a cycle, until a fixed point (Tan et al., Cobra, OSDI 2020). If R read x
+ * from W, and V also writes x, then V cannot lie between W and R:
  *
- * - V before R gives V before W.
- * - W before V gives R before V.
+ * - If V precedes R, then V precedes W.
+ * - If W precedes V, then R precedes V.
  *
- * Vector clocks over chains of the graph answer "before". Of the writers in one chain, only the last one before R and
- * the first one after W matter. A pass takes O((edges + reads · log writers) · chains).
+ * Example: R reads x from W and y from V, and V also writes x. The read of y puts V before R, so V precedes W.
+ *
+ * The graph is split into chains, and vector clocks over the chains answer "precedes". Of the writers in one chain, only the
+ * last before R and the first after W matter. A pass takes O((edges + reads · log writers) · chains).
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { bucketSort } from '../../../shared/sorting.ts'
@@ -15,10 +17,10 @@ import type { Footprints } from './footprints.ts'
 import { Moments, type View } from './levels.ts'
 import { INFERRED, type OrderedGraph, SESSION_EDGE } from './ordered-graph.ts'
 
-/** The clocks take 400 MB at most. Without them the search is slower, but still complete. */
+/** Caps the clocks at 400 MB. Beyond that, pruning stops; the search is then slower, but still complete. */
 const MOST_CLOCK_ENTRIES = 100_000_000
 
-/** An edge was inferred because a path of edges older than `below` leads from one moment to another. */
+/** The reason for an inferred edge: a path from `from` to `to` that uses only edges older than `below`. */
 export interface Premise {
   readonly from: number
   readonly to: number
@@ -28,7 +30,7 @@ export interface Premise {
 export class Pruner {
   private readonly moments: Moments
   private readonly firstEdge: number
-  /** The fields of each inferred edge's premise. */
+  /** Three numbers per inferred edge: the fields of its `Premise`. */
   private readonly premises: number[] = []
   /** By node. */
   private readonly chain: Int32Array
@@ -36,7 +38,7 @@ export class Pruner {
   /** For each node and chain: the position of the last node of the chain that reaches it, plus 1. */
   private clocks = new Int32Array(0)
   private passStart = 0
-  /** The commits of all writers by key, chain and position. They form a group for each key and chain. */
+  /** The commits of all writers, sorted by key, chain and position. Each (key, chain) pair is one group. */
   private commits = new Int32Array(0)
   private groupStart: number[] = []
   private readonly firstGroup: Int32Array
@@ -87,7 +89,7 @@ export class Pruner {
     return { from: from!, to: to!, below: below! }
   }
 
-  /** A node continues the chain that ends in one of its predecessors, if possible that of its transaction or session. */
+  /** Greedily splits the graph into chains. A node extends a predecessor's chain, preferably in its transaction or session. */
   private findChains(): void {
     const { graph, chain, moments } = this
     const isLast = new Uint8Array(graph.size)
@@ -183,7 +185,7 @@ export class Pruner {
     }
   }
 
-  /** A writer of the same key that began before this one committed has committed before this one began. */
+  /** Snapshot isolation: if a writer of the same key began before `one` committed, it committed before `one` began. */
   private inferFromWrites(one: number): void {
     const { moments, firstGroup } = this
     const { firstVersion, key } = this.footprints
@@ -198,7 +200,7 @@ export class Pruner {
     }
   }
 
-  /** The last commit of a group that reaches another transaction's moment, or whose begin does. */
+  /** The last commit of the group that reaches `moment`, excluding `moment` itself. With `byBegin`, its begin must reach it. */
   private findLastBefore(group: number, moment: number, byBegin: boolean): number {
     const { commits, groupStart } = this
     let [low, high] = [groupStart[group]!, groupStart[group + 1]!]
@@ -211,7 +213,7 @@ export class Pruner {
     return low === groupStart[group] ? NONE : commits[low - 1]!
   }
 
-  /** The first commit of a group that another commit reaches. The initial state, NONE, reaches all. */
+  /** The first commit of the group that is reachable from `commit`. NONE, the initial state, reaches every commit. */
   private findFirstAfter(group: number, commit: number): number {
     const { commits, groupStart } = this
     let [low, high] = [groupStart[group]!, groupStart[group + 1]!]

@@ -14,7 +14,7 @@ export interface Problem {
   readonly type: DataType
   readonly scans: readonly Scan[]
   readonly footprints: Footprints
-  /** Reads that are wrong in every order, such as aborted reads. They are anomalies of their own, and the search ignores them. */
+  /** Reads that are invalid in every order, such as aborted reads. They are reported separately, and the search ignores them. */
   readonly ignored: ReadonlySet<number>
 }
 
@@ -39,13 +39,13 @@ class Reader {
   private readonly writer: Int32Array
   private readonly key: Int32Array
   private readonly writtenAt: Int32Array
-  /** By micro-operation: the version that its transaction leaves of its key. */
+  /** By write: the version that its transaction installs for the key. */
   private readonly versionAt: Int32Array
   private readonly reads: ReadColumns
-  /** By key: the transaction that wrote it last while its reads were collected, and the code of its value. */
+  /** By key: the last transaction that wrote it while reads were being collected, and the code of the value. */
   private readonly ownWriter: Int32Array
   private readonly ownValue: Int32Array
-  /** The `source` of reads that several versions explain, by their key and their value or predicate. */
+  /** Caches the `source` of reads with several candidate versions, by key and value or predicate. */
   private readonly groups = new Map<string, number>()
   /** By key. Only histories with repeated values or scans need it. */
   private versionsOfKey: Map<number, number[]> | undefined
@@ -171,7 +171,7 @@ class Reader {
     }
   }
 
-  /** The reader's own appends stand behind the version that it saw. */
+  /** The version that a list read saw: its last element, after skipping the reader's own appends. */
   private findListSource(read: number): number | undefined {
     const { key, value, length, owner, names } = this.transactions
     if (length[read] === SCALAR) return key[read]!
@@ -230,7 +230,7 @@ class Reader {
     else this.reads.add(key, source, at)
   }
 
-  /** A scan has read a version that does not match of every key that it did not return. */
+  /** For each key that a scan did not return, adds a read of some version that does not match the predicate. */
   private addScan(number: number, one: number): void {
     const { transactions, reads } = this
     const { rows, matches, text } = this.scans[number]!
@@ -249,7 +249,7 @@ class Reader {
     }
   }
 
-  /** @param name the same for all reads of the key that the same values explain */
+  /** @param name a cache key, equal for all reads of this key that accept the same values */
   private findCandidates(
     key: number,
     name: string,

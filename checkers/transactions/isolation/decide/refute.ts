@@ -1,7 +1,13 @@
 /**
- * Proves for a few transactions that they have no order, in steps that a person can follow. It draws one conclusion after
- * another until a cycle appears, and distinguishes cases only where no conclusion is left. It does not use the search,
- * so it also confirms what the search has found. Exponential in the number of case distinctions.
+ * Builds a readable proof that a few transactions have no valid commit order.
+ *
+ * It starts from the known facts. Whenever all but one alternative of a choice would close a cycle, it adds the remaining
+ * one. If that stalls before a cycle appears, it splits into cases.
+ *
+ * Example, under serializability: T1 writes x and y; T2 reads x from T1 and writes y; T3 reads y from T1 and writes x. T3
+ * follows T1, so it overwrote the x that T2 read: T2 < T3. Likewise T3 < T2, which is a cycle.
+ *
+ * It does not use the search, so it also confirms the search's result. Exponential in the number of case splits.
  */
 import type { Budget } from './budget.ts'
 import type { Alternative, Choice, Constraints, Fact } from './constraints.ts'
@@ -20,7 +26,7 @@ export interface Case {
   readonly proof: Proof
 }
 
-/** Undefined if there is an order. */
+/** Returns undefined if a valid order exists. */
 export const refute = (constraints: Constraints, budget: Budget): Proof | undefined => {
   const state = new State(new Array<bigint>(constraints.moments).fill(0n), [], [], budget)
   for (const fact of constraints.facts) {
@@ -38,7 +44,7 @@ const uses = (proof: Proof, assumption: Claim): boolean => {
   return claims.has(assumption)
 }
 
-/** A choice that applies, with the assumption that it needs. */
+/** An unresolved choice, and the assumptions under which it applies. */
 interface OpenChoice {
   readonly choice: Choice
   readonly premises: readonly Claim[]
@@ -46,7 +52,7 @@ interface OpenChoice {
 
 class State {
   constructor(
-    /** By moment: a bit for each one that comes after it. */
+    /** The transitive closure. By moment: a bit set of the moments that follow it. */
     private readonly later: bigint[],
     private readonly claims: Claim[],
     private choices: readonly OpenChoice[],
@@ -94,7 +100,7 @@ class State {
     return { state, assumption, cycle: state.add(assumption) }
   }
 
-  /** The choice with the fewest alternatives that do not end in a contradiction at once. */
+  /** The choice with the fewest alternatives that do not immediately lead to a contradiction. */
   private pickChoice(): OpenChoice | undefined {
     let best: OpenChoice | undefined
     let fewest = Number.POSITIVE_INFINITY
@@ -111,7 +117,7 @@ class State {
     return best
   }
 
-  /** Takes the last alternative of every choice that has only one left. @returns a cycle, if one appears */
+  /** Unit propagation: resolves every choice that has only one alternative left. @returns a cycle, if one appears */
   private conclude(): readonly Claim[] | undefined {
     for (let before = -1; before !== this.claims.length; ) {
       before = this.claims.length
@@ -148,7 +154,10 @@ class State {
     return ((this.later[one]! >> BigInt(other)) & 1n) === 1n
   }
 
-  /** A shortest path among the first claims. It spends no steps, because a finished proof is put into words with it. */
+  /**
+   * A shortest path over the first `below` claims. It spends no budget, because it also runs when a finished proof is
+   * printed.
+   */
   private findPath(from: number, to: number, below: number): readonly Claim[] {
     const claims = this.claims.slice(0, below)
     const reachedBy = new Map<number, Claim | undefined>([[from, undefined]])

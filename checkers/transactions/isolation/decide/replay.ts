@@ -1,6 +1,6 @@
 /**
- * Verifies an order before a level is called valid: it runs the transactions of the history against a store. It shares
- * no code with the search. O(micro-operations + elements of lists + scans · keys)
+ * Verifies a commit order before a level is reported as valid, by replaying the transactions against an in-memory store. It
+ * shares no code with the search. O(micro-operations + elements of lists + scans · keys)
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import { appendTo } from '../../../core/maps.ts'
@@ -69,7 +69,7 @@ export const replays = (
   return given !== SESSION || keepsSessions(transactions, begun, committed)
 }
 
-/** Nothing that was invoked after a transaction had completed begins before it commits. */
+/** Whether each ok transaction commits before the begin of every transaction that was invoked after it completed. */
 const keepsRealTime = (
   { invoked, completed, outcome }: Transactions,
   events: Int32Array,
@@ -123,7 +123,7 @@ class Registers {
     return this.get(this.transactions.key[read]!, one) === this.transactions.value[read]
   }
 
-  /** Whether a row matches that the scan did not return. */
+  /** Whether the scan failed to return a matching row. */
   misses({ matches, rows }: Scan, one: number): boolean {
     const { transactions } = this
     return this.values.some(
@@ -138,10 +138,10 @@ class Registers {
   }
 }
 
-/** The same for lists. A transaction's own appends stand behind the committed ones, where the next commit replaces them. */
+/** The store for lists. Uncommitted appends are kept after the committed elements, where the next commit overwrites them. */
 class Lists {
   private readonly items: Int32Array
-  /** By key: places in `items`. */
+  /** By key: indexes into `items`. */
   private readonly start: Int32Array
   private readonly end: Int32Array
   private readonly ownEnd: Int32Array

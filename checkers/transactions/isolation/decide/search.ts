@@ -1,12 +1,17 @@
 /**
- * Searches for an order of commits that explains all reads. The problem is NP-complete (Papadimitriou 1979), but the
- * histories of databases are easy instances: most transactions commit in the order of real time.
+ * Searches for a commit order that explains all reads. The problem is NP-complete (Papadimitriou 1979), but real histories
+ * are easy instances, because most transactions commit in real-time order.
  *
- * So the search first assumes real time and sessions, even if the level does not ask for them. If that leads to a
- * contradiction, it frees only the transactions in the contradiction from the assumption, and goes on. One search thus
- * decides up to three levels. If it takes more than linear time, it starts again and prunes first.
+ * `known-edges.ts` builds a graph of the known orderings. `sweep.ts` replays its topological order and turns the first
+ * violation into a clause. `solver.ts` adds edges to satisfy the clause. This repeats until the replay succeeds or the
+ * clauses contradict each other.
  *
- * The parts are `known-edges.ts`, `sweep.ts` (finds what an order breaks), `solver.ts` (repairs it) and `prune.ts`.
+ * For registers, the search first assumes real-time and session order, even if the level does not require them. After a
+ * contradiction, it drops the assumption only for the transactions involved, and continues. One search thus decides up to
+ * three levels. If it takes more than linear time, it restarts and runs `prune.ts` first.
+ *
+ * Example: three processes run w(x, 1), w(x, 2) and r(x) = 1, one after another. Real time gives a contradiction, which
+ * refutes strict serializability. Without it, w(x, 1), r(x), w(x, 2) is a valid order, so the history is serializable.
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { Meter } from '../../../shared/limits.ts'
@@ -27,26 +32,26 @@ import { Pruner } from './prune.ts'
 import { type Clause, Solver } from './solver.ts'
 import { Sweep } from './sweep.ts'
 
-/** Steps for each read, write and transaction, before the search stops counting on real time. */
+/** The budget of the first attempt, in steps per read, write and transaction. */
 const LINEAR_STEPS = 100
-/** The same where the caller has few steps to spare. Most searches that succeed need no more. */
+/** That budget when the caller has few steps to spare. Most successful searches need no more. */
 const LEAST_LINEAR_STEPS = 15
-/** The same for an attempt at a stronger level than the one that was asked for. */
+/** The budget, in the same unit, of an attempt at a stronger level than the requested one. */
 const DETOUR_STEPS = 10_000
 
-/** What a search has found out. If it has neither an order nor a core for the level, its steps ran out. */
+/** The result of a search. If it has neither an order nor a core for the level, the search ran out of steps. */
 export interface Findings {
-  /** All moments in an order that explains the reads, and the strongest given order that it keeps. */
+  /** All moments in an order that explains the reads, and the strongest given order that it respects. */
   order?: { readonly moments: Int32Array; readonly given: Given }
-  /** Sets of transactions that have no order, by the given order that they cannot keep. They are not minimal. */
+  /** Unsatisfiable cores: sets of transactions with no valid order, keyed by the given order assumed. They are not minimal. */
   readonly cores: Map<Given, readonly number[]>
   /** The steps that all attempts have taken. */
   steps: number
 }
 
 /**
- * @param steps the most steps beyond linear time; `linear` for the first attempt alone
- * @param findings gets each result at once, so that the end of the time loses none
+ * @param steps the budget beyond linear time, or `linear` to run only the first attempt
+ * @param findings is updated as results appear, so that a timeout loses none of them
  * @throws OutOfLimits
  */
 export const searchOrder = (
@@ -67,7 +72,7 @@ export const searchOrder = (
     )
     findings.steps += budget.spent
   }
-  // Lists leave so little open that assumptions only cost time.
+  // // List reads already fix most of the order, so extra assumptions would only cost time.
   const likely = footprints.hasRealTime ? REAL_TIME : SESSION
   const strongest = footprints.rank === undefined && likely > level.given ? likely : level.given
   const linear = (length + 1000) * LINEAR_STEPS
@@ -82,7 +87,7 @@ export const searchOrder = (
   return findings
 }
 
-/** Why there is no order. */
+/** The transactions and assumptions that a contradiction depends on. */
 interface Core {
   readonly transactions: Set<number>
   /** By given order: the transactions for which the contradiction assumes it. */
@@ -96,10 +101,10 @@ export class Attempt {
   private readonly preferred: Int32Array
   private readonly solver: Solver
   private pruner: Pruner | undefined
-  /** By transaction: the order that it still keeps. */
+  /** By transaction: the given order that is still assumed for it. */
   private readonly givenOf: Uint8Array
 
-  /** @param kept the order that all transactions keep; it sinks to `level.given` at most */
+  /** @param kept the given order assumed for all transactions; `relax` lowers it, but never below `level.given` */
   constructor(
     private readonly footprints: Footprints,
     private readonly level: Level,
@@ -190,7 +195,7 @@ export class Attempt {
     return core
   }
 
-  /** A read counts in a part of the history only together with its writer. */
+  /** Adds the writers that the transactions read from, because `restrict` drops a read whose writer is missing. */
   private withSources(transactions: ReadonlySet<number>): readonly number[] {
     const { firstRead, source, writer, keys } = this.footprints
     const all = new Set(transactions)

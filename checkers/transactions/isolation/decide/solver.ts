@@ -1,28 +1,31 @@
 /**
- * Conflict-driven clause learning (Marques-Silva and Sakallah 1999) over literals of the form "this moment comes before
- * that one". A true literal is an edge of the graph, so a cycle is a conflict.
+ * Conflict-driven clause learning (Marques-Silva and Sakallah 1999) over literals of the form "moment a precedes moment b".
+ * A true literal is an edge of the graph, so a cycle is a conflict.
  *
- * The solver gets its clauses one by one, and only those that the graph's present order breaks. It guesses a literal of
- * each. After a conflict it learns a clause at the first unique implication point, and jumps back over the guesses that
- * had no part in it. The graph's order survives the jump, so those guesses need not be made again.
+ * Clauses arrive lazily: the solver gets one only when the graph's current order violates it, and guesses one of its
+ * literals. After a conflict, it learns a clause at the first unique implication point and backjumps over the unrelated
+ * guesses. The graph keeps its order after a backjump, so those guesses need not be repeated.
  *
- * A literal is `2 · variable`, or `2 · variable + 1` for its negation. "Not a before b" is "b before a".
+ * Example: the graph has the known edge b -> a, and the clause is "a < b or c < d". Guessing a < b closes a cycle, so the
+ * solver learns b < a, and when the clause arrives again it forces c < d.
+ *
+ * A literal is `2 · variable`, or `2 · variable + 1` for its negation. The negation of "a < b" is "b < a".
  */
 import { Ints, NONE } from '../../../core/history/typed-arrays.ts'
 import type { Budget } from './budget.ts'
 import type { Given } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
 
-/** At least one of the literals holds. The other fields say why, so that a refutation can name its transactions. */
+/** A disjunction of literals. The other fields record its origin, so that a refutation can name its transactions. */
 export interface Clause {
   readonly literals: number[]
   /** The clauses from which it follows. */
   readonly antecedents?: readonly Clause[]
-  /** The certain edges of the cycle that it forbids. */
+  /** The edges of the cycle that it forbids, other than those that are literals. */
   readonly edges?: readonly number[]
-  /** Transactions that it needs, beside those of its literals. */
+  /** Transactions that it depends on, besides those in its literals. */
   readonly transactions?: readonly number[]
-  /** It holds only if the first of `transactions` keeps this order. */
+  /** The clause holds only if this given order applies to `transactions[0]`. */
   readonly given?: Given
 }
 
@@ -30,21 +33,21 @@ const BYTES_A_VARIABLE = 100
 const BYTES_A_CLAUSE = 200
 
 export class Solver {
-  /** By literal: the moment that comes first. The other one is that of its negation. NONE if it is no edge. */
+  /** By literal: the source of its edge, or NONE if it is not an edge. The target is the entry of its negation. */
   private readonly earlier = new Ints()
   /** By literal: 1 if it is true. */
   private readonly truth = new Ints()
-  /** By variable: how many guesses preceded its value, and the clause that forced the value. */
+  /** By variable: its decision level, and the clause that forced its value. */
   private readonly depth = new Ints()
   private readonly reasons: (Clause | undefined)[] = []
   /** The variable of each pair of moments. */
   private readonly variables = new Map<number, number>()
   /** By literal: the clauses that watch it (Moskewicz et al. 2001). */
   private readonly watches = new Map<number, Clause[]>()
-  /** The true literals in their order. The first `propagated` ones are in the graph. */
+  /** The true literals in assignment order. The first `propagated` ones are in the graph. */
   private readonly trail: number[] = []
   private propagated = 0
-  /** Where each guess stands in the trail. */
+  /** The trail index of each guess (decision). */
   private readonly guesses: number[] = []
 
   constructor(
@@ -64,7 +67,7 @@ export class Solver {
     return literal
   }
 
-  /** A new literal. Without moments it is no edge. */
+  /** Creates a variable and returns its positive literal. Without moments, it is a plain boolean and adds no edge. */
   addVariable(from = NONE, to = NONE): number {
     this.budget.hold(BYTES_A_VARIABLE)
     this.depth.push(0)
@@ -91,7 +94,7 @@ export class Solver {
   enforce(clause: Clause): Clause | undefined {
     const open = clause.literals.filter((literal) => !this.isTrue(literal ^ 1))
     this.budget.spend(20 + clause.literals.length)
-    // Most clauses are satisfied by one guess and never matter again. One that has lost a literal is likely to.
+    // // Most clauses are satisfied by one guess and never matter again, so keep only those that already have a false literal.
     if (open.length < clause.literals.length) this.keep(clause)
     if (open.length > 1) this.guesses.push(this.trail.length)
     if (open.length > 0) this.assign(open[0]!, open.length === 1 ? clause : undefined)
@@ -108,7 +111,7 @@ export class Solver {
     return undefined
   }
 
-  /** Forgets all that it has concluded, because an edge on which it may rest is gone. */
+  /** Clears all assignments and clauses. Call it when an edge that they may depend on is removed. */
   reset(): void {
     this.undo(0)
     this.guesses.length = 0
@@ -123,7 +126,7 @@ export class Solver {
     this.trail.push(literal)
   }
 
-  /** Drops literals from a clause that are false without any guess. */
+  /** Resolves away the literals that are false at decision level 0. */
   private resolve(clause: Clause, kept: number[]): Clause {
     const dropped = clause.literals.filter((literal) => literal !== kept[0])
     const antecedents = [clause, ...dropped.map((literal) => this.reasons[literal >> 1]!)]
@@ -173,7 +176,7 @@ export class Solver {
     return { literals: [literal ^ 1, ...guessed], edges: path.filter((edge) => label[edge]! < 0) }
   }
 
-  /** Watches the literals that are open, or else those that a backjump frees first. */
+  /** Watches two literals of the clause: unassigned ones if possible, otherwise those that a backjump unassigns first. */
   private keep(clause: Clause): void {
     const { literals } = clause
     if (literals.length < 2) return
@@ -191,7 +194,7 @@ export class Solver {
     else watchers.push(clause)
   }
 
-  /** A clause watches its first two literals. If one becomes false, it looks for another, or else forces the second. */
+  /** A clause watches its first two literals. If one becomes false, the clause watches a new one, or else forces the other. */
   private visitWatchers(falsified: number): Clause | undefined {
     const watchers = this.watches.get(falsified)
     if (watchers === undefined) return undefined
@@ -216,7 +219,7 @@ export class Solver {
     return undefined
   }
 
-  /** The clause to learn. Its first literal is the only one of the latest guess. */
+  /** The first-UIP clause to learn. Its first literal is the only one from the current decision level. */
   private analyze(conflict: Clause): Clause {
     const depth = this.depth.items
     const met = new Set<number>()

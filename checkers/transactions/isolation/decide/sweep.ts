@@ -1,12 +1,12 @@
 /**
- * Runs the graph's order against a store, and turns the first thing that goes wrong into a clause:
+ * Replays the graph's current order against a store, and turns the first violation into a clause:
  *
  * - R read x from W, but V overwrote it before R began: V commits before W, or R begins before V commits.
  * - Under snapshot isolation, two writers of a key overlap: one commits before the other begins.
  * - Several versions explain a read, and none is current: the read saw one of them.
  *
- * There are reads · writers such clauses, and most are never needed. When the order changes, the sweep steps back only
- * to the first node that has moved, so a history with local conflicts takes linear time.
+ * There are reads · writers such clauses, and most are never needed. When the order changes, the sweep rewinds only to the
+ * first node that moved, so a history with local conflicts takes linear time.
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { binarySearch } from '../../../shared/sorting.ts'
@@ -16,12 +16,12 @@ import { type Given, Moments, type View } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
 import type { Clause, Solver } from './solver.ts'
 
-/** How many versions back the sweep looks for writers that certainly precede a read. Fewer only make a clause longer. */
+/** How many versions back to look for writers known to precede a read. A lower limit only makes clauses longer. */
 const LOOK_BACK = 32
 
 export class Sweep {
   private readonly moments: Moments
-  /** The nodes that have run, in their order. */
+  /** The nodes replayed so far, in order. */
   private readonly done: Int32Array
   private count = 0
   /** By key: its version in the store. */
@@ -31,7 +31,7 @@ export class Sweep {
   /** By read with candidates, and by version: the literal "the read saw this version". */
   private readonly choices = new Map<number, Map<number, number>>()
 
-  /** @param givenOf by transaction: the order that it must keep at present */
+  /** @param givenOf by transaction: the given order that currently applies to it */
   constructor(
     private readonly footprints: Footprints,
     private readonly view: View,
@@ -47,7 +47,7 @@ export class Sweep {
     budget.hold(this.done.byteLength + this.replaced.byteLength * 2)
   }
 
-  /** A clause that the order breaks, with the literal first that moves it least. Undefined if the order explains all reads. */
+  /** A clause that the current order violates, or undefined. The literal that changes the order least comes first. */
   findBrokenClause(): Clause | undefined {
     const { graph, moments, done, current, replaced } = this
     const { size, firstVersion, key } = this.footprints
@@ -116,7 +116,7 @@ export class Sweep {
     const versions = candidates[~source[read]!]!
     const current = this.current[readKey[read]!]!
     const found = versions[binarySearch(0, versions.length, (at) => versions[at]! >= current)]
-    // With partial views, the version that was read decides what else the reader has seen. So it must be chosen.
+    // // In the `parallel` view, the version that was read determines what else the reader saw, so the solver must choose one.
     if (found === current && this.view !== 'parallel') return undefined
     if (this.view === 'committed' && this.hasCommitted(versions, reader)) return undefined
     const choice = this.findChoice(read)
@@ -147,7 +147,7 @@ export class Sweep {
     return undefined
   }
 
-  /** The read saw one of the versions that the given order does not hide from it, probably a near one. */
+  /** The clause "the read saw one of these versions", nearest first. Versions that the given order rules out are omitted. */
   private listCandidates(read: number, reader: number): Clause {
     const { footprints, moments, graph } = this
     const { candidates, source, readKey, writer, keys } = footprints
@@ -183,7 +183,7 @@ export class Sweep {
     }
   }
 
-  /** The version is in the store no more. */
+  /** The clause for a read of an overwritten version, if the view forbids that read. */
   private checkStale(version: number, reader: number): Clause | undefined {
     if (this.view === 'committed') return undefined
     if (this.view === 'parallel') return this.checkVisibility(version, reader)
@@ -197,7 +197,7 @@ export class Sweep {
     }
   }
 
-  /** "a before b" and "c before d". */
+  /** The literals of "a before b, or c before d". The one that changes the order least comes first. */
   private either(a: number, b: number, c: number, d: number): number[] {
     const { position } = this.graph
     const one = this.solver.before(a, b)
@@ -206,8 +206,8 @@ export class Sweep {
   }
 
   /**
-   * With partial views, a stale read is wrong only if a path of reads and overwrites leads from the next writer to the
-   * reader. Then the two versions, or two on the path, must change places. A transaction is one moment here.
+   * In the `parallel` view, a stale read is a violation only if a path of wr and ww edges leads from the next writer to the
+   * reader. Then the two versions, or two versions on the path, must swap. Each transaction is a single moment in this view.
    */
   private checkVisibility(version: number, reader: number): Clause | undefined {
     const { writer, key } = this.footprints
@@ -251,7 +251,7 @@ export class Sweep {
   }
 }
 
-/** One transaction has read or overwritten a version of another. */
+/** A wr or ww edge: transaction `by` read or overwrote a version of transaction `seen`. */
 interface Sight {
   readonly seen: number
   readonly by: number

@@ -1,6 +1,6 @@
 /**
- * The dependencies between transactions over registers: a read follows its writer (wr). If a version comes before
- * another one, its writer (ww) and its readers (rw) come before the writer of the other one.
+ * Builds the dependency graph of a register history. A writer precedes its readers (wr). If version a precedes version b,
+ * then a's writer (ww) and a's readers (rw) precede b's writer.
  */
 import { NONE } from '../../../core/history/history.ts'
 import { Edges } from '../../../shared/graph.ts'
@@ -24,7 +24,7 @@ export const dependenciesOf = (order: Order, meter: Meter): Edges => {
     if (writer !== NONE) edges.add(writer, owner[at]!, WR)
   }
   meter.poll()
-  /** Those who read a version, before all of some writers. */
+  /** Adds rw edges from every reader of version `one` to every transaction in `writers`. */
   const readBefore = (one: number, writers: readonly number[]): void =>
     cross(
       edges,
@@ -32,7 +32,7 @@ export const dependenciesOf = (order: Order, meter: Meter): Edges => {
       writers,
       RW,
     )
-  // The initial state of a register comes before all others.
+  // // The initial version of a register precedes all its other versions.
   for (let key = 0; key < transactions.keys; key++) {
     const [first, ...others] = shown.all.subarray(shown.start[key]!, shown.start[key + 1]!)
     if (first === undefined || first < owner.length) continue
@@ -60,7 +60,7 @@ export const dependenciesOf = (order: Order, meter: Meter): Edges => {
   return edges
 }
 
-/** From those who wrote or read a version to the writers of all that come after it in real time. */
+/** Adds ww and rw edges from the writer and readers of each version to the writers of the versions after it in real time. */
 const addTime = ({ versions, shown, zones, timed }: Order, edges: Edges): void => {
   if (zones === undefined) return
   const { owner, keys } = versions.transactions

@@ -1,4 +1,4 @@
-/** Why one transaction over registers comes before another one, in words, with the transactions that show it. */
+/** Explains a register dependency in words, and names the transactions that prove it. */
 import { NONE } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
 import { READ } from '../columns.ts'
@@ -9,11 +9,10 @@ import type { Step } from '../paths.ts'
 import type { Order } from './order.ts'
 import { codeOfVersion, eachInteraction, keyOfVersion, writerOf } from './versions.ts'
 
-/** The reason of a dependency. */
 export const reasonOf = (order: Order, step: Step): Reason | undefined =>
   step.relation === WR ? seen(order, step) : earlier(order, step)
 
-/** The shown reads or writes of a transaction. */
+/** The external reads, or the final writes, of a transaction. */
 function* shownBy({ versions }: Order, one: number, reads: boolean): Iterable<number> {
   const { first, end, kind } = versions.transactions
   for (let at = first[one]!; at < end[one]!; at++)
@@ -89,7 +88,7 @@ const isPair = (
   after: number,
 ): boolean => pairs.some(([one, other]) => one === before && other === after)
 
-/** Two transactions of one process, next to each other among those of the register. */
+/** Finds two consecutive transactions of one process on the register: the first left `before`, and the second found `after`. */
 const sequenceOf = (order: Order, before: number, after: number): Source | undefined => {
   const { versions } = order
   const { transactions } = versions

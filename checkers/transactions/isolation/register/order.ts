@@ -1,8 +1,12 @@
 /**
- * The order of the versions of a register, from several sources (as Elle's options): the initial state comes
- * first; what a transaction read before what it then wrote (`wfr-keys`); what a process saw earlier
- * (`sequential-keys`); real time (`linearizable-keys`). A source that contradicts those before it on a register is
- * an anomaly, and is ignored there.
+ * Infers a partial version order for each register. The initial version comes first. The other sources are Elle's options:
+ * - `wfr-keys`: the version that a transaction reads precedes the version that it then writes.
+ * - `sequential-keys`: each process observes the versions of a key in order.
+ * - `linearizable-keys`: the versions of a key follow real time.
+ *
+ * Sources are added one at a time. If one creates a cycle on a register, that is a `cyclic-versions` anomaly, and the source
+ * is ignored for that register. For example, if one process runs w(x, 1), w(x, 2) and r(x) = 1 as three transactions,
+ * `sequential-keys` gives both 1 < 2 and 2 < 1.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
 import { cyclicComponents } from '../../../shared/components.ts'
@@ -13,29 +17,29 @@ import { type Shown, shownBy } from './shown-versions.ts'
 import { eachInteraction, keyOfVersion, type Versions } from './versions.ts'
 import { Zones } from './zones.ts'
 
-/** What may be chosen, in the order in which they count. */
+/** The optional sources of version order, in order of priority. */
 export const sources = ['wfr-keys', 'sequential-keys', 'linearizable-keys'] as const
 export type Source = (typeof sources)[number]
 
 export interface Order {
   readonly versions: Versions
   readonly shown: Shown
-  /** Each version before another one, by reads before writes and by processes. */
+  /** The version pairs ordered by `wfr-keys` and `sequential-keys`. */
   readonly pairs: readonly (readonly [before: number, after: number])[]
-  /** Real time, and the registers on which it counts; undefined where it was not chosen. */
+  /** The real-time order, if `linearizable-keys` was chosen. `timed` says whether it applies to a register. */
   readonly zones: Zones | undefined
   readonly timed: (key: number) => boolean
   readonly contradictions: readonly Contradiction[]
 }
 
-/** Versions of a register that each come before all the others. */
+/** Versions of one register that form a cycle in the version order. */
 export interface Contradiction {
   readonly key: number
   readonly versions: readonly number[]
   readonly sources: readonly string[]
 }
 
-/** O(n log n) of the versions @throws OutOfLimits */
+/** O(n log n) for n versions. @throws OutOfLimits */
 export const orderOf = (versions: Versions, chosen: readonly Source[], meter: Meter): Order => {
   const shown = shownBy(versions)
   meter.hold(shown.all.length * 8 + shown.reads.length * 4 + versions.size * 8)
@@ -65,12 +69,12 @@ export const orderOf = (versions: Versions, chosen: readonly Source[], meter: Me
   }
 }
 
-/** What one source says. */
+/** The orderings that one source implies. */
 interface Claim {
   readonly source: Source
   readonly pairs: readonly (readonly [before: number, after: number])[]
   readonly zones?: Zones
-  /** Registers on which it does not count. */
+  /** The registers for which the source is ignored. */
   readonly except: ReadonlySet<number>
 }
 
@@ -96,7 +100,7 @@ const updates = ({ version }: Versions, { update }: Shown): [number, number][] =
   return pairs
 }
 
-/** What each process left of a register before what it found there next. */
+/** Orders the version that a process left in a register before the version that it next found there. */
 const sequences = (versions: Versions): [number, number][] => {
   const { size, process, outcome, keys } = versions.transactions
   const pairs: [number, number][] = []
@@ -118,7 +122,7 @@ const sequences = (versions: Versions): [number, number][] => {
 
 const BEFORE = 1
 
-/** Where versions come before each other in a circle, by some sources together. */
+/** The cyclic components of the version order that the claims imply together. */
 const tangled = (
   versions: Versions,
   shown: Shown,

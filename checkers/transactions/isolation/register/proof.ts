@@ -1,6 +1,6 @@
 /**
- * Proves a dependency over registers from the transactions and the chosen sources of the order of versions,
- * without what the search for dependencies found.
+ * Verifies a register dependency from the transactions and the chosen sources of version order, independently of the code
+ * that inferred it.
  */
 import { FAIL, OK } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
@@ -45,7 +45,7 @@ const isBefore = (
   (chosen.includes('linearizable-keys') ||
     (chosen.includes('sequential-keys') && process[one] === process[other]))
 
-/** The codes of what a transaction shows of a register: what it read before it wrote, and what it wrote last. */
+/** The value codes of a transaction's external read and final write of one register. */
 interface Shown {
   readonly read?: number
   readonly wrote?: number

@@ -1,6 +1,6 @@
 /**
- * Anomalies of registers without a cycle: aborted and intermediate reads, values that nobody wrote, reads that
- * contradict the transaction itself, and lost updates.
+ * Finds register anomalies that need no cycle: aborted, intermediate, garbage and future reads, internal inconsistencies,
+ * and lost updates.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { Meter } from '../../../shared/limits.ts'
@@ -64,7 +64,7 @@ class Reads {
       this.tell('G1b', read, [writer], `although ${name}, which wrote that, wrote more after it`)
   }
 
-  /** A write may be an update of what was read. */
+  /** Reports a lost update if another transaction read the same version and also wrote the register. */
   update(write: number, writer: number): void {
     const { transactions, writers, previous, version } = this.versions
     const { kind, owner, key, value } = transactions
@@ -73,7 +73,7 @@ class Reads {
     for (; previous[read] !== NONE; read = previous[read]!)
       if (kind[previous[read]!] !== READ) return
     const found = version[read]!
-    // A read of what the transaction wrote only later is no read before its update.
+    // // A read of the transaction's own later write is a future read and not a lost update.
     if (found === NONE || owner[writers.of(key[read]!, value[read]!)] === writer) return
     const first = this.taken[found]!
     if (first === NONE) {

@@ -1,16 +1,16 @@
-/** The versions of each register in the order of some moment, such as the one at which each was left. */
+/** Groups versions by register, and sorts each group by a history position that the caller supplies. */
 import { NONE } from '../../../core/history/history.ts'
 import { binarySearch, bucketSort } from '../../../shared/sorting.ts'
 import { keyOfVersion, type Versions } from './versions.ts'
 
 export class Rows {
-  /** Register by register. */
+  /** Sorted by register, then by position. */
   readonly versions: Int32Array
   private readonly start: Int32Array
   private readonly moments: Int32Array
   private place: Int32Array | undefined
 
-  /** @param of the position in the history for each version; NONE leaves it out. O(n) */
+  /** O(n) @param of by version: its position in the history, or NONE to leave it out */
   constructor(
     private readonly all: Versions,
     of: Int32Array,
@@ -26,12 +26,12 @@ export class Rows {
     this.moments = this.versions.map((version) => of[version]!)
   }
 
-  /** Behind the last version of the same register. */
+  /** The end index (exclusive) of the versions of this version's register. */
   end(version: number): number {
     return this.start[keyOfVersion(this.all, version) + 1]!
   }
 
-  /** Where the versions of the same register begin, and the first that comes at a moment or later. O(log n) */
+  /** The index range of the versions of this version's register whose position is before `moment`. O(log n) */
   until(version: number, moment: number): readonly [start: number, end: number] {
     const start = this.start[keyOfVersion(this.all, version)]!
     return [start, binarySearch(start, this.end(version), (at) => this.moments[at]! >= moment)]
@@ -42,7 +42,7 @@ export class Rows {
     return this.versions.subarray(this.start[key]!, this.start[key + 1]!)
   }
 
-  /** The place of a version among those of its register, in a list; none for NONE and where it was left out. */
+  /** The version's index within its register, as a one-element list. Empty for NONE and for versions that were left out. */
   placesOf(version: number): readonly number[] {
     if (this.place === undefined) {
       this.place = new Int32Array(this.all.size).fill(NONE)

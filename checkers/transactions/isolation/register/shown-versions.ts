@@ -1,19 +1,19 @@
-/** All versions that transactions show, register by register, and who shows each. */
+/** Indexes the versions that appear in an external read or a final write, by register, together with their reads. */
 import { NONE, OK } from '../../../core/history/history.ts'
 import { bucketSort } from '../../../shared/sorting.ts'
 import { READ } from '../columns.ts'
 import { keyOfVersion, type Versions } from './versions.ts'
 
 export interface Shown {
-  /** The versions of a register are those from `start[key]` on, before `start[key + 1]`, the initial one first. */
+  /** The versions of a register are at [start[key], start[key + 1]), with the initial version first. */
   readonly all: Int32Array
   readonly start: Int32Array
-  /** The place of each version in `all`, or NONE. */
+  /** By version: its index in `all`, or NONE. */
   readonly place: Int32Array
-  /** The first reads of the version at a place: those from `readsFrom[place]` on, before the next. */
+  /** The external reads of version `all[i]` are at [readsFrom[i], readsFrom[i + 1]). */
   readonly reads: Int32Array
   readonly readsFrom: Int32Array
-  /** Of each first read of a register the last write to it by the same transaction, or NONE. */
+  /** By external read: the same transaction's final write to that register, or NONE. */
   readonly update: Int32Array
 }
 
@@ -21,10 +21,10 @@ export interface Shown {
 export const shownBy = (versions: Versions): Shown => {
   const { transactions, version, size, previous } = versions
   const { kind, keys, owner, outcome } = transactions
-  // Read versions may be writes that no other transaction should see.
+  // // This includes aborted and intermediate writes if a transaction read them.
   const isShown = new Uint8Array(size)
   for (let at = 0; at < version.length; at++) if (version[at] !== NONE) isShown[version[at]!] = 1
-  // The initial versions have the largest numbers, and come first.
+  // // Initial versions have the largest numbers, but must sort first.
   const inOrder = (at: number): number => (at < keys ? owner.length + at : at - keys)
   const keyAt = new Int32Array(size).fill(NONE)
   for (let at = 0; at < size; at++)
@@ -49,6 +49,6 @@ export const shownBy = (versions: Versions): Shown => {
   return { all, start, place, reads, readsFrom, update }
 }
 
-/** The first reads of a version. */
+/** The external reads of a version. */
 export const readsOf = ({ place, reads, readsFrom }: Shown, version: number): Int32Array =>
   reads.subarray(readsFrom[place[version]!]!, readsFrom[place[version]! + 1]!)

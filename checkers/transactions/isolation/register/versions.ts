@@ -1,7 +1,9 @@
 /**
- * The versions of registers that transactions show to each other: the one that each read first, before it wrote,
- * and the one that it wrote last. A version is named by the micro-operation that wrote it, or by the first one
- * that read it if nobody did. The initial versions come after those.
+ * Identifies the register versions that transactions exchange. Per key, a transaction has at most one external read (its
+ * first access, if that is a read) and one final write. It "finds" the first of these versions and "leaves" the last.
+ *
+ * A version's number is the micro-operation that wrote it, or for a garbage value the first one that read it. The initial
+ * versions are numbered after all micro-operations.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { Meter } from '../../../shared/limits.ts'
@@ -12,11 +14,11 @@ import { Writers } from '../writers.ts'
 export interface Versions extends Chains {
   readonly transactions: Transactions
   readonly writers: Writers
-  /** How many numbers versions have: those of micro-operations, and one a register. */
+  /** The number of version numbers: one per micro-operation, plus one per register. */
   readonly size: number
   /**
-   * The version of each micro-operation that others may see: of the first read of a register, before any write, by a
-   * transaction that committed, and of the last write to it by one that may have; else NONE.
+   * By micro-operation: the version of an external read by an ok transaction, or of a final write by a transaction that did
+   * not fail. NONE for all others, and for values that were written more than once.
    */
   readonly version: Int32Array
   /** 1 for writes of a value that was written to the register several times. */
@@ -70,15 +72,15 @@ export const codeOfVersion = ({ transactions }: Versions, version: number): numb
     ? transactions.value[version]!
     : transactions.beginning.initial[version - transactions.owner.length]!
 
-/** The transaction that wrote a version for others to see, or NONE. */
+/** The transaction whose final write is this version, or NONE. */
 export const writerOf = ({ transactions, version: versions }: Versions, version: number): number =>
   version < versions.length && versions[version] === version && transactions.kind[version] !== READ
     ? transactions.owner[version]!
     : NONE
 
 /**
- * Calls a function for each register that a transaction shows a version of, with the first and the last one that it
- * shows: the same where it shows but one. O(micro-operations²) of the transaction
+ * For each register of a transaction, visits the version that it found and the version that it left. They are equal if it
+ * only read or only wrote the register. Quadratic in the transaction's micro-operations.
  */
 export const eachInteraction = (
   versions: Versions,
@@ -101,7 +103,7 @@ export const eachInteraction = (
   }
 }
 
-/** Whether a write of the same transaction and register comes behind a read, which the write then tells of. */
+/** Whether the transaction later writes the same register. If so, `eachInteraction` visits the read with that write. */
 const isFollowed = ({ transactions, version }: Versions, read: number): boolean => {
   const { owner, end, key, kind } = transactions
   for (let at = read + 1; at < end[owner[read]!]!; at++)

@@ -1,7 +1,9 @@
 /**
- * The order of versions in real time, if registers are linearizable: a version comes before another one if a
- * transaction that left the first had ended before one began that found the second. Only the earliest such end and
- * the latest such beginning count (Gibbons and Korach 1997).
+ * The version order that real time implies if registers are linearizable (Gibbons and Korach 1997). Version a precedes
+ * version b if a transaction that left a completed before a transaction that found b was invoked. So each version needs only
+ * its earliest such completion and its latest such invocation.
+ *
+ * Example: w(x, 1) and w(x, 2) overlap. After both complete, a read returns 2, so version 1 precedes version 2.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import { Rows } from './rows.ts'
@@ -9,12 +11,12 @@ import type { Shown } from './shown-versions.ts'
 import { eachInteraction, type Versions } from './versions.ts'
 
 export class Zones {
-  /** For each version the transaction that left it and ended first, or NONE. */
+  /** By version: the first transaction to complete among those that left it, or NONE. */
   readonly ended: Int32Array
-  /** For each version the transaction that found it and began last, or NONE. */
+  /** By version: the last transaction to be invoked among those that found it, or NONE. */
   readonly began: Int32Array
 
-  /** O(micro-operations²) of each transaction */
+  /** Quadratic in the micro-operations of each transaction. */
   constructor(private readonly versions: Versions) {
     const { size, outcome, completed } = versions.transactions
     const ended = new Int32Array(versions.size).fill(NONE)
@@ -22,7 +24,7 @@ export class Zones {
     for (let one = 0; one < size; one++) {
       if (outcome[one] === FAIL) continue
       eachInteraction(versions, one, (found, left) => {
-        // Transactions are numbered as they began.
+        // // Transactions are numbered in invocation order, so the last assignment wins.
         began[found] = one
         if (outcome[one] !== OK) return
         const known = ended[left]!
@@ -33,7 +35,7 @@ export class Zones {
     this.began = began
   }
 
-  /** The wanted versions by when they were found for the last time. O(versions) */
+  /** The wanted versions, sorted by the last invocation that found them. O(versions) */
   found(wanted: (version: number) => boolean): Rows {
     const { invoked } = this.versions.transactions
     return new Rows(
@@ -42,7 +44,10 @@ export class Zones {
     )
   }
 
-  /** Calls a function with each version of a register that was left, and from which place on all others were found only later. */
+  /**
+   * Visits each version of the register that an ok transaction left. `low` is the index within the register's `found`
+   * versions from which they follow it in real time.
+   */
   eachLeft(
     { all, start }: Shown,
     key: number,

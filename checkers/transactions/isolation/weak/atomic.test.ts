@@ -1,17 +1,17 @@
-/** Sessions in such numbers that their last writes are not all kept at once. */
+/** Tests histories with so many sessions that `ownSessions` needs more than one batch. */
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import { type EventInput, HistoryBuilder } from '../../../core/history/history.ts'
 import { rwRegister } from '../../rw-register.ts'
 
 const SESSIONS = 600
-/** Of so many keys 512 sessions are looked at together. */
+/** With this many keys, a batch holds 512 sessions. */
 const KEYS = 2048
 const LAST = SESSIONS - 1
 
 type Step = readonly [f: 'r' | 'w', key: number, value: number]
 
-/** One session writes 1 to all keys; then each updates a key of its own to 2, and the last one reads something. */
+/** One session writes 1 to all keys. Then each session updates its own key to 2, and the last session runs `steps`. */
 const judged = (steps: readonly Step[]) => {
   const builder = new HistoryBuilder()
   const perform = (process: number, value: readonly Step[]): void => {
@@ -31,13 +31,13 @@ const judged = (steps: readonly Step[]) => {
 }
 
 describe('the last of many sessions', () => {
-  test('reads what it wrote, and of others what they wrote before', () => {
+  test('may read its own write, and stale values of other sessions', () => {
     const others = Array.from({ length: LAST }, (_, key): Step => ['r', key, 1]).slice(1)
     expect(judged([['r', LAST, 2]])).toMatchObject({ valid: true })
     expect(judged(others)).toMatchObject({ valid: true })
   })
 
-  test('does not read what was there before', () => {
+  test('must not read a value that it has overwritten', () => {
     const verdict = judged([['r', LAST, 1]])
     expect(verdict).toMatchObject({ valid: false, stats: { 'fractured-read-process': 1 } })
   })

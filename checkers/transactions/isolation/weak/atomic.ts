@@ -1,7 +1,14 @@
 /**
- * Read atomic (Bailis et al., SIGMOD 2014; Cerone, Bernardi & Gotsman, CONCUR 2015): a transaction sees all of
- * another one or nothing. If it reads a key from t1, every t2 that wrote the key and that it read from, or that
- * precedes it in its session, came before t1. The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025).
+ * Computes the commit orderings that read atomic implies (Bailis et al., SIGMOD 2014; Cerone, Bernardi & Gotsman, CONCUR
+ * 2015): a transaction sees all of another transaction's writes or none.
+ *
+ * Suppose that T reads x from T1, and T2 also writes x. If T reads any key from T2, or follows T2 in its session, then T2
+ * must commit before T1. A cycle of such edges is a violation.
+ *
+ * Example: T1 and T2 both write x and y, and T reads x from T1 and y from T2. This gives T2 < T1 and T1 < T2.
+ *
+ * The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025). For each writer that T read from, it scans the smaller of
+ * the writer's writes and T's reads, which gives O(n^1.5).
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { Meter } from '../../../shared/limits.ts'
@@ -11,12 +18,12 @@ import { INITIAL } from '../../../weak-consistency/causality/session-history.ts'
 import { type Dependencies, eachReader, writesTo } from './dependencies.ts'
 import type { Lists } from './lists.ts'
 
-/** Of so many keys of sessions the last writes are kept at once, so that they are near. */
+/** The target size of the table of last writers by (session, key). Sessions are processed in batches that fit, for locality. */
 const ROOM = 1 << 20
 
 /**
- * O(n^1.5), and linear where no transaction is long.
- * @param sessions whether a transaction has seen those before it in its session
+ * O(n^1.5), and linear if all transactions are short.
+ * @param sessions whether a transaction sees the earlier transactions of its session
  * @throws OutOfLimits
  */
 export const atomicOrder = (
@@ -33,9 +40,9 @@ export const atomicOrder = (
 
 class View {
   readonly implied = new Implied()
-  /** The last read of each key that was met. */
+  /** By key: the most recently visited read. */
   private readonly readOf: Int32Array
-  /** The last reader that was looked at beside each transaction. */
+  /** By writer: the last reader for which it was processed. */
   private readonly readBy: Int32Array
 
   constructor(
@@ -47,7 +54,7 @@ class View {
     this.readBy = new Int32Array(size).fill(NONE)
   }
 
-  /** What one transaction read from others: everything, or a later version. */
+  /** Adds the edges for one reader: for each writer that it saw, it must read that writer's versions or later ones. */
   reader(one: number, from: number, end: number): void {
     const { transactions, read, source } = this.dependencies
     for (let at = from; at < end; at++) {
@@ -68,7 +75,7 @@ class View {
     for (let at = from; at < end; at++) this.lists.eachInFront(at, missed, see)
   }
 
-  /** Two versions of one key were read: each came before the other one. */
+  /** The reader saw two versions of one key, so each writer must precede the other. */
   private contradict(one: number, other: number): void {
     const { source } = this.dependencies
     if (source[one] !== INITIAL) this.order(source[one]!, other)
@@ -96,7 +103,7 @@ class View {
     if (to !== seen) this.implied.add(seen, to, read)
   }
 
-  /** What the transactions of each session wrote before: read again, or a later version. */
+  /** Adds the edges for read-your-writes: a read must return its session's last write of the key, or a later version. */
   ownSessions(meter: Meter): void {
     const { transactions, sessions, session, place, firstRead, read, source, firstWrite, write } =
       this.dependencies
@@ -108,10 +115,10 @@ class View {
       const row = (session[one]! % band) * keys
       for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++) {
         const seen = last[row + transactions.key[read[at]!]!]!
-        // What is left of a band before this one is another session's.
+        // // An entry left over from an earlier batch belongs to another session.
         if (seen === NONE || session[seen] !== session[one]) continue
         const to = source[at]!
-        // Behind it in the same session: that is known anyway.
+        // // Skip the edge if session order already implies it.
         const known = to >= 0 && session[to] === session[seen] && place[to]! >= place[seen]!
         if (!known) this.implied.add(seen, to, at)
       }
@@ -121,7 +128,7 @@ class View {
   }
 }
 
-/** The transactions that happened, so many sessions after so many, each band in the order of its invocations. */
+/** The committed transactions, grouped into batches of `band` sessions. Each batch is in invocation order. */
 const inBands = ({ happened, sessions, session }: Dependencies, band: number): Int32Array =>
   bucketSort(
     session.map((own, one) => (happened[one] === 1 ? Math.floor(own / band) : NONE)),

@@ -1,6 +1,6 @@
 /**
- * What the weak levels are judged by: which transactions happened, their sessions, whose version each read saw,
- * and the keys that each one wrote. A transaction of unknown outcome happened if another one saw what it wrote.
+ * The input for checking the weak levels: the committed transactions, their sessions, the writer of each read, and the keys
+ * that each transaction wrote. A transaction of unknown outcome counts as committed if another transaction saw its write.
  */
 import { FAIL, OK } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
@@ -14,20 +14,20 @@ import {
 import { initialElements, READ, SCALAR, type Transactions, WRITE } from '../columns.ts'
 import type { Writers } from '../writers.ts'
 
-/** Up to so many writes of a transaction are looked through one by one. */
+/** Up to this many writes of a transaction are searched linearly. More are sorted by key, for binary search. */
 const FEW = 8
 
 export interface Dependencies extends SessionHistory {
   readonly transactions: Transactions
-  /** How long the longest list is that was read of each spine. */
+  /** By spine: the length of its longest read. */
   readonly observed: Int32Array
-  /** The first writes of values that were written several times: nobody can tell which one a read saw. */
+  /** The first write of each value that was written more than once. Reads of such a value have no unique writer. */
   readonly ambiguous: ReadonlySet<number>
 }
 
 /**
- * Reads of what nobody wrote, or a failed transaction, and of a transaction's own writes are left out: they are anomalies of
- * their own, or none. O(micro-operations)
+ * Leaves out garbage and aborted reads, which are reported separately, and reads of a transaction's own writes.
+ * O(micro-operations)
  */
 export const dependenciesOf = (
   transactions: Transactions,
@@ -54,7 +54,7 @@ export const writesTo = (
   return found < high && transactions.key[write[found]!] === key
 }
 
-/** Calls a function with each transaction that read from others twice or more, and the range of these reads. @throws OutOfLimits */
+/** Visits each transaction that has at least two entries in `read`, with their range. @throws OutOfLimits */
 export const eachReader = (
   { transactions, firstRead }: Dependencies,
   meter: Meter,
@@ -73,7 +73,7 @@ export const bytesOfDependencies = ({ happened, read, write }: Dependencies): nu
 
 class Reading {
   private readonly happened: Uint8Array
-  /** The transaction that was last to write each key, plus 1, while they are read one after another. */
+  /** By key: the last transaction visited that wrote it, plus 1. */
   private readonly wrote: Int32Array
   private readonly observed: Int32Array
   private readonly ambiguous: ReadonlySet<number>
@@ -90,7 +90,7 @@ class Reading {
     this.ambiguous = new Set(writers.duplicates.map((at) => writers.of(key[at]!, value[at]!)))
   }
 
-  /** @param process in whose session each transaction stands */
+  /** @param process the session of each transaction */
   dependencies(process: Int32Array): Dependencies {
     const { transactions, happened, observed, ambiguous } = this
     const reads = this.reads()
@@ -121,7 +121,7 @@ class Reading {
     return { firstRead, read: read.subarray(0, place), source: source.subarray(0, place) }
   }
 
-  /** How many micro-operations of transactions are reads, or none. */
+  /** Counts the reads if `wanted` is READ, and the writes otherwise. */
   private count(wanted: number): number {
     const { kind, owner } = this.transactions
     let count = 0
@@ -130,7 +130,10 @@ class Reading {
     return count
   }
 
-  /** The other transaction whose version a read saw, or INITIAL; NONE where it is no version of another one. */
+  /**
+   * The transaction that a read read from, or INITIAL. NONE if the value has no unique writer that is another, non-failed
+   * transaction.
+   */
   private source(at: number, reader: number): number {
     const { key, value, length, beginning } = this.transactions
     if (length[at] === SCALAR) {
@@ -145,7 +148,7 @@ class Reading {
     const [spine, elements] = [value[at]!, length[at]!]
     if (elements > this.observed[spine]!) this.observed[spine] = elements
     const first = start.items[spine]!
-    // What the transaction appended itself stands behind the version of another one that it saw.
+    // // Skip the reader's own appends at the end of the list.
     const own = first + initialElements(this.transactions, key[at]!).length
     for (let last = first + elements - 1; last >= own; last--) {
       const writer = this.writers.of(key[at]!, items[last]!)
@@ -163,7 +166,7 @@ class Reading {
     return from === reader || outcome[from] === FAIL ? NONE : from
   }
 
-  /** Transactions of unknown outcome of which somebody saw an element, the last one of a list or one in front. */
+  /** Marks a transaction of unknown outcome as committed if any of its elements appears anywhere in a list read. */
   private meetElements(): void {
     const { names, owner, outcome } = this.transactions
     const { items, start, key } = names.lists
@@ -195,16 +198,15 @@ class Reading {
   }
 }
 
-/** What a transaction has seen of others when it reads, by how much each level asks for. */
+/** The visibility guarantees, from weakest to strongest. */
 export const views = ['read-committed', 'monotonic-atomic-view', 'read-atomic', 'causal'] as const
 
-/** A weak level. */
 export interface Level {
   readonly view: (typeof views)[number]
   /** Whether sessions count: a transaction follows, and has seen, those before it in its session. */
   readonly sessions: boolean
 }
 
-/** Whether what keeps a level keeps another one. */
+/** Whether every history that satisfies `level` also satisfies `other`. */
 export const implies = (level: Level, other: Level): boolean =>
   views.indexOf(level.view) >= views.indexOf(other.view) && (level.sessions || !other.sessions)

@@ -1,4 +1,4 @@
-/** Puts proofs into sentences that a person can verify against the transactions. */
+/** Formats weak-level proofs as sentences that a reader can check against the transactions. */
 
 import type { Anomaly, Edge } from '../../../core/checker.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
@@ -8,7 +8,7 @@ import { APPEND, indexOf, ofKind } from '../columns.ts'
 import { formatKey, formatRead, formatValue, operation } from '../describe.ts'
 import type { Proof } from './proof.ts'
 
-/** A proof in words: its edges are those of the cycle, then those that say what was seen. */
+/** The anomaly's edges are those of the cycle, followed by those that show what each reader had seen. */
 export const describeProof = (proof: Proof): Omit<Anomaly, 'type'> => {
   const text = new ProofText(proof)
   const { finding, seen, found } = proof
@@ -26,7 +26,7 @@ export const describeProof = (proof: Proof): Omit<Anomaly, 'type'> => {
 class ProofText {
   constructor(private readonly proof: Proof) {}
 
-  /** All transactions of the proof have numbers from 1 on. */
+  /** Transactions are named T1, T2, … within the proof. */
   name(one: number): string {
     return `T${one + 1}`
   }

@@ -1,6 +1,6 @@
 /**
- * Finds the anomalies that break the weak levels, each named by the weakest level that it breaks. Causal
- * consistency implies the others, so a history without anomalies is searched once.
+ * Finds violations of the weak levels, and names each after the weakest level that it violates. Causal consistency implies
+ * the other weak levels, so a valid history needs only one search.
  */
 import type { Meter } from '../../../shared/limits.ts'
 import type { Tally } from '../anomaly-tally.ts'
@@ -12,10 +12,10 @@ import { proofOf } from './proof.ts'
 import { search } from './search.ts'
 
 const causal: Level = { view: 'causal', sessions: true }
-/** Exact, but not linear, because each transaction is a session: searched on request, and in short histories. */
+/** Not linear, because each transaction is its own session. Searched only on request or in short histories. */
 const causalAlone: Level = { view: 'causal', sessions: false }
 const atomicInSessions: Level = { view: 'read-atomic', sessions: true }
-/** The levels that are weaker than these. */
+/** The levels that are weaker than `atomicInSessions`. */
 const weaker: readonly Level[] = [
   { view: 'read-committed', sessions: false },
   { view: 'read-committed', sessions: true },
@@ -24,7 +24,7 @@ const weaker: readonly Level[] = [
   { view: 'read-atomic', sessions: false },
 ]
 
-/** Transactions of a history that is short. */
+/** A history with at most this many transactions counts as short. */
 const SHORT = 1000
 
 /** The levels that are decided here, by their names in the lattice. */
@@ -39,8 +39,8 @@ export const weakLevels: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Puts what breaks the weak levels into the tally.
- * @param asked the level that is asked for
+ * Adds the violations of the weak levels to the tally.
+ * @param asked the requested level
  * @returns the strongest levels that were searched
  * @throws OutOfLimits
  */
@@ -60,7 +60,7 @@ export const findWeak = (
   return all
 }
 
-/** Puts what breaks the levels up to read atomic into the tally. @throws OutOfLimits */
+/** Adds the violations of the levels up to read atomic to the tally. @throws OutOfLimits */
 const findFractured = (
   transactions: Transactions,
   type: DataType,
@@ -71,7 +71,7 @@ const findFractured = (
   for (const level of weaker) breaks(level, transactions, type, tally, meter)
 }
 
-/** Whether anything breaks the level. What breaks a weaker one as well is reported there. */
+/** Whether the level is violated. A finding that also violates a weaker level is left for that level's search to report. */
 const breaks = (
   level: Level,
   transactions: Transactions,

@@ -1,6 +1,6 @@
 /**
- * What lists tell about the transactions that appended to them: the reader of a list saw the transactions of all
- * its elements, not only of the last one. Lists that contradict each other are ignored.
+ * Visibility for lists: a reader has seen the writer of every element in the list, and not only the writer of the last one.
+ * Keys with incompatible reads are ignored.
  */
 import { FAIL } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
@@ -10,15 +10,18 @@ import type { Writers } from '../writers.ts'
 import type { Dependencies } from './dependencies.ts'
 
 export class Lists {
-  /** The elements of the longest list of each key are those from `begin[key]` on, before `end[key]`. */
+  /** By key: the elements of its longest read are the range [begin, end). */
   readonly begin: Int32Array
   readonly end: Int32Array
   /** The transaction that appended each element, or NONE. */
   readonly writer: Int32Array
-  /** The latest of the transactions that appended an element or one in front of it; the earliest of the others behind. */
+  /**
+   * By element. `latest` is the highest writer up to and including it. `earliest` is the lowest writer from it on, including
+   * the writers of unread appends.
+   */
   private readonly latest: Int32Array
   private readonly earliest: Int32Array
-  /** The earliest transaction of which no list of a key shows the last append. */
+  /** By key: the lowest transaction whose last append no read shows. */
   private readonly unread: Int32Array
 
   /** O(elements + writes) */
@@ -80,33 +83,36 @@ export class Lists {
     return this.writer.length * 12 + this.begin.length * 12
   }
 
-  /** The element by which a read saw the transaction that it read from, or NONE. */
+  /** The index of the last element that a read saw from its source transaction, or NONE. */
   last(read: number): number {
     const { transactions, read: at, source } = this.dependencies
     const key = this.keyOf(read)
     if (source[read] === INITIAL || this.begin[key] === this.end[key]) return NONE
     let element = this.begin[key]! + transactions.length[at[read]!]! - 1
-    // Behind it stands what the reader appended itself.
+    // // Skip the reader's own appends.
     while (this.writer[element] !== source[read]) element--
     return element
   }
 
-  /** The earliest transaction whose append a read may have missed: it saw all before that one that appended to the key. */
+  /**
+   * The lowest transaction whose append the read may have missed. The read saw every lower transaction that appended to the
+   * key.
+   */
   missed(read: number): number {
     const { transactions, read: at } = this.dependencies
     const key = this.keyOf(read)
-    // No list, which is what some systems answer, is the empty one.
+    // // Some systems return nil for an empty list.
     const next = this.begin[key]! + Math.max(0, transactions.length[at[read]!]!)
     return next < this.end[key]! ? this.earliest[next]! : this.unread[key]!
   }
 
-  /** Whether a read saw a transaction by an element in front of the last one. O(elements) */
+  /** Whether transaction `one` wrote an element before `last(read)`. O(elements) */
   shows(read: number, one: number): boolean {
     const begin = this.begin[this.keyOf(read)]!
     return this.writer.subarray(begin, Math.max(begin, this.last(read))).includes(one)
   }
 
-  /** Calls a function with the other transactions from `since` on whose elements a read saw in front of the last one. */
+  /** Visits the writers of the elements before `last(read)`, except the reader and transactions numbered below `since`. */
   eachInFront(read: number, since: number, visit: (seen: number) => void): void {
     const { transactions, read: at } = this.dependencies
     const begin = this.begin[this.keyOf(read)]!
@@ -120,8 +126,8 @@ export class Lists {
 }
 
 /**
- * Each transaction before the one that installed the next version of some list. A list shows all appends before it, and what
- * nobody ever read came behind what was read (as in Elle). Registers show nothing of the kind. O(elements + writes)
+ * The ww edges of lists: from each writer to the writer of the next element. Unread appends follow all appends that were
+ * read, as in Elle. Registers yield no edges. O(elements + writes)
  */
 export const versionsOf = (dependencies: Dependencies, writers: Writers): Implied => {
   const { transactions, write, observed } = dependencies
@@ -129,14 +135,14 @@ export const versionsOf = (dependencies: Dependencies, writers: Writers): Implie
   const { items, start, key: keyOf } = names.lists
   const pairs = new Implied()
   const longest = longestSpines(dependencies)
-  /** The transaction that installed the last version of each list that was read. */
+  /** By key: the writer of the last element that was read. */
   const last = new Int32Array(transactions.keys).fill(NONE)
   const seen = new Uint8Array(longest.length === 0 ? 0 : owner.length)
   for (const spine of longest) {
     const list = keyOf.items[spine]!
     for (let at = start.items[spine]!; at < start.items[spine]! + observed[spine]!; at++) {
       const writer = writers.of(list, items[at]!)
-      // An element that stands there twice has its first place.
+      // // An element that occurs twice counts only at its first position.
       if (writer === NONE || outcome[owner[writer]!] === FAIL || seen[writer] === 1) continue
       seen[writer] = 1
       const before = last[list]!
@@ -153,7 +159,7 @@ export const versionsOf = (dependencies: Dependencies, writers: Writers): Implie
   return pairs
 }
 
-/** The spine of the longest list that was read of each key, where all that was read of it are beginnings of that. */
+/** The spine of each key's longest read. A key is omitted unless all its reads are prefixes of that one. */
 export const longestSpines = ({ transactions, observed }: Dependencies): readonly number[] => {
   const { lists } = transactions.names
   const best = new Map<number, number>()
@@ -162,7 +168,7 @@ export const longestSpines = ({ transactions, observed }: Dependencies): readonl
     if (observed[spine]! > (known === undefined ? 0 : observed[known]!))
       best.set(lists.key.items[spine]!, spine)
   }
-  // Lists that contradict each other tell no order, and a part of them would tell another one than all.
+  // // Incompatible reads define no version order: a subset of them could give a different order than the whole history.
   for (let spine = 0; spine < observed.length; spine++) {
     const key = lists.key.items[spine]!
     const known = best.get(key)

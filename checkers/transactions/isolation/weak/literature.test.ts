@@ -1,4 +1,4 @@
-/** The weak levels on histories of the literature, each with the weakest levels that it breaks, and at their limits. */
+/** Tests the weak levels on histories from the literature, each with the weakest level that it violates, and on edge cases. */
 import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
@@ -73,7 +73,7 @@ describe('literature', () => {
   })
 })
 
-test('what a session breaks does not hide what is broken without sessions', () => {
+test('a session violation does not hide a violation that needs no sessions', () => {
   const process = (steps: string) => by(0, steps)
   const history = oneByOne(...['wx1', 'rx', 'rx1wy2', 'ry2rx'].map(process))
   const at = (level: string) => rwRegister(level)(history, unlimited)
@@ -81,7 +81,7 @@ test('what a session breaks does not hide what is broken without sessions', () =
   expect(at('prefix').valid).toBe(false)
 })
 
-test('a level that nobody searches is not said to hold where every stronger one is broken', () => {
+test('a level without its own search is unknown if every stronger level is violated', () => {
   const skew = oneByOne('rxrywx1', 'rxrywy1')
   expect(rwRegister('update-serializable')(skew, unlimited)).toMatchObject({
     valid: 'unknown',
@@ -91,13 +91,13 @@ test('a level that nobody searches is not said to hold where every stronger one 
   expect(rwRegister('forward-consistent-view')(skew, unlimited).valid).toBe(true)
 })
 
-test('a long fork breaks every order of commits of which each transaction sees the beginning', () => {
+test('a long fork violates prefix consistency, but not parallel snapshot isolation', () => {
   const fork = oneByOne('wx1', 'wy1', 'rx1ry', 'rxry1')
   expect(judged(rwRegister('prefix')(fork, unlimited)).types).toEqual(['long-fork'])
   expect(rwRegister('parallel-snapshot-isolation')(fork, unlimited).valid).toBe(true)
 })
 
-describe('a list shows every transaction whose element it holds, not that of the last one alone', () => {
+describe('a list read sees the writers of all its elements', () => {
   const lists = historiesOf('list-append')
 
   test.each([
@@ -111,12 +111,12 @@ describe('a list shows every transaction whose element it holds, not that of the
     expect(String(verdict.stats?.not).split(', ')).toContain(not)
   })
 
-  test('one that shows them all is in order', () => {
+  test('a reader that sees all their other writes is valid', () => {
     const history = lists.oneByOne('ax1ay2', 'ax3', 'ry2rx13', 'rxry')
     expect(listAppend('causal')(history, unlimited).valid).toBe(true)
   })
 
-  test('the proof names the transaction that was seen in front', () => {
+  test('the proof names the writer of the earlier element', () => {
     const history = lists.oneByOne('ax1ay2', 'ax3', 'ryrx13')
     expect(listAppend('read-atomic')(history, unlimited)).toMatchObject({
       anomalies: [
@@ -132,7 +132,7 @@ describe('a list shows every transaction whose element it holds, not that of the
   })
 })
 
-test('a proof says who saw what, and why', () => {
+test('a proof lists the reads through which the reader saw the missed write', () => {
   expect(judge(oneByOne('wx1', 'rx1wy1', 'wz9', 'ry1rx'))).toMatchObject({
     anomalies: [
       {
@@ -151,13 +151,13 @@ test('a proof says who saw what, and why', () => {
   })
 })
 
-test('what has no known outcome happened when it was seen', () => {
+test('a transaction of unknown outcome counts as committed once its write is read', () => {
   expect(judge(oneByOne(info('wx1wy1'), 'rx1ry')).valid).toBe(false)
   expect(judge(oneByOne(info('wx1wy1'), 'rxry')).valid).toBe(true)
 })
 
 describe('a long history', () => {
-  /** Each transaction reads what the one before it wrote; the last one misses the first. */
+  /** Each transaction reads the previous one's write. The last transaction also reads the key `last` as nil. */
   const chain = (length: number, last: string): History => {
     const events: EventInput[] = []
     const add = (at: number, value: readonly (readonly unknown[])[]): void => {
@@ -174,14 +174,14 @@ describe('a long history', () => {
     return History.from(events)
   }
 
-  test('is no deeper than its transactions', () => {
+  test('is checked without a stack overflow', () => {
     expect(judge(chain(20_000, 'nothing')).valid).toBe(true)
     expect(judge(chain(20_001, 'k0'))).toMatchObject({
       anomalies: [{ type: 'causality-violation-process' }],
     })
   })
 
-  test('is unknown where the limits end the search', () => {
+  test('is unknown if it exceeds the time or memory limit', () => {
     const history = chain(20_000, 'nothing')
     const slow: Limits = { exceeded: () => 'out of time (1 s)' }
     expect(rwRegister('causal')(history, slow)).toMatchObject({

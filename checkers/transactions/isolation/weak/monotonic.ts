@@ -1,8 +1,13 @@
 /**
- * Monotonic atomic view (Bailis et al., VLDB 2013; "read committed" of Biswas & Enea, OOPSLA 2019): once a
- * transaction has read from t2, it sees all of t2. If it later reads a key that t2 wrote from t1, t1 is newer. The
- * algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025), but the two nearest later reads of a key must be of
- * different writers.
+ * Computes the commit orderings that monotonic atomic view implies (Bailis et al., VLDB 2013; "read committed" in Biswas &
+ * Enea, OOPSLA 2019). Once a transaction has read from T2, it sees all of T2's writes. So if it later reads from T1 a key
+ * that T2 also wrote, T2 must commit before T1.
+ *
+ * Example: T1 and T2 both write x and y. A transaction that reads y from T2 and then x from T1 gives T2 < T1.
+ *
+ * The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025): it scans each transaction's reads backwards, and keeps the
+ * next two reads of each key. Unlike AWDIT, we require these two to have different writers, so that a repeated read cannot
+ * hide a violation.
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { Meter } from '../../../shared/limits.ts'
@@ -10,7 +15,7 @@ import { Implied } from '../../../weak-consistency/causality/implied.ts'
 import { type Dependencies, eachReader, writesTo } from './dependencies.ts'
 import type { Lists } from './lists.ts'
 
-/** O(n^1.5), and linear where no transaction is long. @throws OutOfLimits */
+/** O(n^1.5), and linear if all transactions are short. @throws OutOfLimits */
 export const monotonicOrder = (
   dependencies: Dependencies,
   lists: Lists | undefined,
@@ -23,12 +28,12 @@ export const monotonicOrder = (
 
 class View {
   readonly implied = new Implied()
-  /** Of each key, the nearest read behind the one that is looked at, and the nearest one of another writer than that. */
+  /** By key: the next read after the current one, and the next read after that from a different writer. */
   private readonly near: Int32Array
   private readonly next: Int32Array
-  /** The first read from each transaction, of the reader that is looked at. */
+  /** By writer: the current reader's first read from it. */
   private readonly first: Int32Array
-  /** The keys that were met. */
+  /** The keys of the reads scanned so far. */
   private readonly keys: number[] = []
   /** The reader's first read. */
   private from = 0
@@ -59,7 +64,7 @@ class View {
     }
   }
 
-  /** A read from `seen` stands before all that were met. */
+  /** The reader saw `seen` before all reads scanned so far. Adds an edge for each of their keys that `seen` wrote. */
   private follow(seen: number): void {
     const { transactions, firstWrite, write } = this.dependencies
     const [low, high] = [firstWrite[seen]!, firstWrite[seen + 1]!]
@@ -86,7 +91,7 @@ class View {
     this.near[key] = read
   }
 
-  /** The read, where it is one of this reader's: those of the transactions before it have smaller numbers. */
+  /** Returns NONE for an entry left over from an earlier reader, whose reads have smaller numbers. */
   private known(read: number): number {
     return read >= this.from ? read : NONE
   }

@@ -1,6 +1,6 @@
 /**
- * The transactions that each transaction saw. Each element of a list is a node that follows its transaction and
- * the element before it, so that long lists cost no more than short ones.
+ * Builds the graph of which transactions each transaction saw. Each list element is a node that follows its writer and the
+ * previous element, so a read needs one edge however long the list is.
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import {

@@ -1,6 +1,6 @@
 /**
- * Reduces a finding to the fewest transactions that still break the level, searches them again, and names the
- * finding by the weakest level that they break.
+ * Minimizes the transactions of a finding, searches them again, and names the anomaly after the weakest level that they
+ * violate.
  */
 import { unlimited } from '../../../core/checker.ts'
 import { OK } from '../../../core/history/history.ts'
@@ -23,18 +23,18 @@ import { type Finding, type Found, search } from './search.ts'
 
 export interface Proof {
   readonly type: string
-  /** The weakest level that it breaks. */
+  /** The weakest level that the proof violates. */
   readonly level: Level
   readonly found: Found
   readonly finding: Finding
-  /** Of each implied step, why its reader had seen what came before. */
+  /** By implied step: the path by which its reader had seen the step's `from` transaction. */
   readonly seen: ReadonlyMap<Step, readonly Step[]>
 }
 
-/** Transactions that are tried one by one whether they are needed: each time costs a search of all. */
+/** Larger findings are not minimized, because each attempt to remove a transaction costs a full search. */
 const FEW = 100
 
-/** O(m) searches of m transactions, a few times, where they are few; else, or where the limits end that, the proof stays larger. */
+/** Takes a few rounds of O(m) searches over m transactions. If m is large or a limit is reached, the proof is not minimal. */
 export const proofOf = (
   found: Found,
   finding: Finding,
@@ -56,7 +56,7 @@ export const proofOf = (
   return named(kept, level)
 }
 
-/** Levels, each behind those that it implies, and what breaks them: Adya's names where no level implies a part of the cycle. */
+/** Each level follows the levels that it implies, and has its anomaly type. Undefined means that Adya's name is used. */
 const weakest: readonly (readonly [Level, string | undefined])[] = [
   [{ view: 'read-committed', sessions: false }, undefined],
   [{ view: 'monotonic-atomic-view', sessions: false }, 'observed-transaction-vanishes'],
@@ -81,7 +81,7 @@ const named = (kept: Transactions, asked: Level): Proof => {
   throw new Error('the minimized transactions no longer violate the isolation level')
 }
 
-/** Adya's name of a cycle of reads, versions and sessions. */
+/** Adya's name for a cycle of wr, ww and process edges. */
 const adya = (finding: Finding): string => {
   const relations = new Set(finding.map(({ relation }) => relation))
   const process = relations.delete(PROCESS)
@@ -89,7 +89,7 @@ const adya = (finding: Finding): string => {
   return process ? `${name}-process` : name
 }
 
-/** All transactions that a finding speaks of. */
+/** All transactions that are needed to prove a finding. */
 const involved = (found: Found, finding: Finding, level: Level): readonly number[] => {
   const all = new Set<number>()
   for (const step of finding) {
@@ -100,14 +100,14 @@ const involved = (found: Found, finding: Finding, level: Level): readonly number
     for (const { from, to, read } of chainOf(found, step, level)) {
       all.add(from)
       all.add(to)
-      // Of a list it is the last element by which it is known what was read.
+      // // A list read is identified by its last element, so that element's writer is needed too.
       if (read !== NONE) all.add(found.dependencies.source[read]!)
     }
   }
   return [...all].sort((a, b) => a - b)
 }
 
-/** Who read the longest lists that both transactions of a step appended to: they show the order of the appends. */
+/** The transactions with the longest read of each list that both ends of the step appended to. They show the append order. */
 const readersOf = ({ dependencies }: Found, { from, to }: Step): readonly number[] => {
   const { key, length, owner, outcome } = dependencies.transactions
   const longest = new Map<number, number>()
@@ -121,7 +121,7 @@ const readersOf = ({ dependencies }: Found, { from, to }: Step): readonly number
   return [...longest.values()].map((at) => owner[at]!)
 }
 
-/** Why the reader of a step had seen its first transaction: the read that shows it, or else the shortest chain of reads. O(n) */
+/** How the step's reader had seen `from`: by a direct read, or else by the shortest causal path. O(n) */
 const chainOf = (
   { dependencies, lists }: Found,
   { from, read }: Step,

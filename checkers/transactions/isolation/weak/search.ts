@@ -1,6 +1,7 @@
 /**
- * Searches transactions for violations of a weak level: a cycle in the order of commits, or a read of the initial
- * state by a transaction that had seen it overwritten. Other wrong reads are separate anomalies and ignored here.
+ * Searches for violations of a weak level. It builds a graph of the session, wr and ww edges, plus the commit orderings that
+ * the level implies. A violation is a cycle, or a read of the initial state by a transaction that had seen it overwritten.
+ * Other invalid reads are separate anomalies and are ignored here.
  */
 import type { Meter } from '../../../shared/limits.ts'
 import { CausalPast } from '../../../weak-consistency/causality/causal-past.ts'
@@ -29,11 +30,11 @@ export type Finding = readonly Step[]
 
 export interface Found {
   readonly dependencies: Dependencies
-  /** Undefined of registers. */
+  /** Undefined for registers. */
   readonly lists: Lists | undefined
   /** At most `most`. */
   readonly findings: readonly Finding[]
-  /** How many components and reads of the initial state there are in all. */
+  /** The number of cyclic components plus the number of stale reads of the initial state. */
   readonly total: number
 }
 
@@ -51,14 +52,14 @@ export const search = (transactions: Transactions, level: Level, meter: Meter): 
   meter.hold(lists?.bytes ?? 0)
   const pairs = versionsOf(dependencies, writers)
   pairs.addAll(orderOf(dependencies, lists, level, meter))
-  // The edges between all of them, and the graph that is made of these.
+  // // Account for the edge list and for the graph that is built from it.
   meter.hold(pairs.bytes + (transactions.size + dependencies.source.length + pairs.length) * 20)
   const found = findingsIn(dependencies, pairs)
   meter.bytes = held
   return { dependencies, lists, ...found }
 }
 
-/** Sessions and reads that make a cycle on their own leave nothing to imply. */
+/** The orderings that the level implies. For `causal` there are none if session and wr edges already form a cycle. */
 const orderOf = (
   dependencies: Dependencies,
   lists: Lists | undefined,

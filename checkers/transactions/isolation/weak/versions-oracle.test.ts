@@ -1,6 +1,6 @@
 /**
- * Which of Adya's levels a history of registers breaks in every order of its versions: what the lattice takes for granted of reads
- * that no order of the versions explains.
+ * The lattice assumes that a weak-level violation also violates some of Adya's levels. This test checks that assumption on
+ * register histories by trying every version order.
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -14,7 +14,7 @@ const numRuns = Number(process.env.SCHISM_RUNS ?? 300)
 type Step = readonly [f: string, key: string, value: unknown]
 type Txn = readonly Step[]
 
-/** What is read of others: by which transaction, at which of its steps, of which key, and who wrote that; -1 is nobody. */
+/** A read of another transaction's write: the reader, its step, the key, and the writer (-1 for the initial state). */
 interface Read {
   readonly by: number
   readonly at: number
@@ -22,7 +22,7 @@ interface Read {
   readonly from: number
 }
 
-/** The transactions, for every choice of those that may have happened; what these read tells nothing. */
+/** The committed transactions, for every choice of outcomes for the indeterminate ones. Their reads are dropped. */
 const choices = (history: History): readonly (readonly Txn[])[] => {
   let all: (readonly Txn[])[] = [[]]
   for (const { invoke, completion, outcome } of history.operations()) {
@@ -42,7 +42,7 @@ const orders = <T>(all: readonly T[]): readonly (readonly T[])[] =>
         orders(all.filter((other) => other !== one)).map((rest) => [one, ...rest]),
       )
 
-/** Undefined where something was read that no transaction left behind. */
+/** Returns undefined if a read saw a value that is not another transaction's final write. */
 const readsOf = (txns: readonly Txn[]): readonly Read[] | undefined => {
   const left = (txn: Txn, key: string) =>
     txn.findLast(([f, other]) => f === 'w' && other === key)?.[2]
@@ -60,7 +60,7 @@ const readsOf = (txns: readonly Txn[]): readonly Read[] | undefined => {
   return reads
 }
 
-/** Whether one leads to the other, for each two. */
+/** The transitive closure of the edges. */
 const closed = (size: number, edges: readonly (readonly [number, number])[]): boolean[][] => {
   const leads = Array.from({ length: size }, () => new Array<boolean>(size).fill(false))
   for (const [from, to] of edges) leads[from]![to] = true
@@ -73,7 +73,7 @@ const closed = (size: number, edges: readonly (readonly [number, number])[]): bo
   return leads
 }
 
-/** Adya's levels that hold of some transactions in one order of the versions of each key. */
+/** Adya's levels that hold under one given version order. */
 const keptIn = (
   size: number,
   reads: readonly Read[],
@@ -104,7 +104,7 @@ const keptIn = (
   ]
 }
 
-/** Adya's levels that hold in some order of the versions. */
+/** Adya's levels that hold under at least one version order. */
 const kept = (history: History): ReadonlySet<string> => {
   const found = new Set<string>()
   for (const txns of choices(history)) {
@@ -124,7 +124,7 @@ const kept = (history: History): ReadonlySet<string> => {
   return found
 }
 
-test('what breaks a weak level breaks those of Adya that forbid it, whatever the order of the versions', () => {
+test("Adya's levels that a weak violation rules out are violated under every version order", () => {
   let told = 0
   fc.assert(
     fc.property(transactionalHistories('rw-register', 5), (history) => {
