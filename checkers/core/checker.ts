@@ -1,24 +1,24 @@
 /**
- * What every checker is: a pure function from a history to a verdict. "Invalid without evidence" and
- * "unknown without a reason" cannot be written. Checkers read no clock: whoever calls them passes
- * the limits as a function, so the same history and the same limits give the same verdict.
+ * A checker is a pure function from a history to a verdict. The types require evidence for an invalid verdict and a reason
+ * for an unknown one. Checkers never read the clock: the caller passes the limits as a function, so the same history and the
+ * same limits give the same verdict.
  */
 
 import type { Call, History } from './history/history.ts'
 import type { Model } from './model.ts'
 import type { DeclaredValues, OptionDeclarations } from './options.ts'
 
-/** One proven departure from what was promised. */
+/** A proven violation of the property that was checked. */
 export interface Anomaly {
   /** The literature's name for it, in kebab-case: `lost`, `stale-read`, `nonlinearizable`, `G1c`. */
   readonly type: string
   /** One sentence that a person can verify against the operations named. */
   readonly summary: string
-  /** `index` fields of the invocations that prove it: the smallest set that still does. */
+  /** The proof: the `index` fields of the smallest set of invocations that shows the violation. */
   readonly ops: readonly number[]
-  /** The elements concerned, where there are many: the first thousand. */
+  /** The affected elements, up to the first thousand. */
   readonly elements?: readonly (string | number)[]
-  /** Where the proof is an order that contradicts itself: its edges, the cycle first. */
+  /** If the proof is a cycle of dependencies: its edges, those of the cycle first. */
   readonly edges?: readonly Edge[]
   /** If the summary cannot hold the whole proof: its steps, a line each. The lines of a case are indented. */
   readonly reasoning?: readonly string[]
@@ -28,13 +28,13 @@ export interface Anomaly {
   readonly time?: number
 }
 
-/** "`from` must come before `to`", as an edge of a proof; operations by the `index` of their invocations. */
+/** An edge of a proof: `from` must come before `to`. Operations are identified by the `index` of their invocations. */
 export interface Edge {
   readonly from: number
   readonly to: number
-  /** The field's name of the relation: `process`, `realtime`, `wr`, `ww`, `rw`. */
+  /** The type of dependency, as in Elle: `process`, `realtime`, `wr`, `ww`, `rw`. */
   readonly relation: string
-  /** The reason in words. */
+  /** A human-readable explanation of the edge. */
   readonly why: string
 }
 
@@ -84,14 +84,14 @@ export type Verdict = {
     }
 )
 
-/** How much a checker may use. A checker polls it between steps and ends as `unknown` beyond it. */
+/** The time and memory budget of a check. A checker polls it between steps and returns `unknown` once it is exceeded. */
 export interface Limits {
   /**
-   * The reason why the checker must stop now, or undefined while it may go on.
-   * @param bytes what the checker's own tables hold at this moment
+   * Returns the reason why the checker must stop, or undefined if it may continue.
+   * @param bytes the current size of the checker's own tables
    */
   readonly exceeded: (bytes: number) => string | undefined
-  /** Nobody will read the proof of a violation, so the checker need not minimize it. */
+  /** The caller ignores the proof of a violation, so the checker need not minimize it. */
   readonly isProofUnread?: true
 }
 
@@ -121,19 +121,19 @@ export const unlimited: Limits = { exceeded: () => undefined }
  */
 export interface Checker<C extends Call = Call> {
   (history: History<C>, limits: Limits): Verdict
-  /** Present where the checker holds histories against a model: that model. */
+  /** The sequential model that the checker uses, if it has one. */
   readonly model?: Model
 }
 
-/** What the objects held before the first operation: `initial` for every key, `initials` for single keys by name. */
+/** The state before the first operation: `initial` applies to every key, and `initials` overrides it for single keys. */
 export interface InitialValues {
   readonly initial?: unknown
   readonly initials?: Readonly<Record<string, unknown>>
 }
 
-/** What a user may choose about a checker of transactions, beside its level. */
+/** The options of a transaction checker, other than the isolation level. */
 export interface IsolationChoice extends InitialValues {
-  /** Types of anomalies that are no violation. */
+  /** Anomaly types that do not count as violations. */
   readonly tolerate?: readonly string[]
 }
 
@@ -143,7 +143,7 @@ export interface Configurable {
   /** Whether `configure` accepts initial values. */
   readonly begins: boolean
   /**
-   * The checker with these values of its options.
+   * Builds the checker with these option values.
    * @throws NotInModel for an initial value that the objects cannot hold
    */
   readonly configure: (values: DeclaredValues, initial?: InitialValues) => Checker
@@ -155,26 +155,27 @@ export interface CheckerPlugin {
   readonly summary: string
   /** The checker with its default settings, as `schism check FILE --model NAME` runs it. */
   readonly check: Checker<Call>
-  /** Of a user's checker: it judges only runs whose workload has this data type. */
+  /** Restricts a user's checker to runs whose workload has this data type. */
   readonly dataType?: string
-  /** Present where something may be chosen about the checker (`--option NAME=VALUE`). */
+  /** Present if the checker has options (`--option NAME=VALUE`). */
   readonly configurable?: Configurable
   /**
-   * Present where the checker is a consistency level (`--consistency`): the checker against a model, or
-   * in one sentence why this level cannot be judged against it.
+   * Present if the checker is a consistency level (`--consistency`). Returns the checker for a model, or a sentence that
+   * explains why this level cannot be checked with that model.
    */
   readonly against?: (model: Model) => Checker<Call> | string
-  /** Present where the checker has levels of its own, those of isolation of transactions. */
+  /** Present if the checker supports transaction isolation levels. */
   readonly isolation?: {
     /** All levels (`--consistency`). */
     readonly levels: readonly string[]
-    /** From what it may infer the order of the versions of a key (`--version-order`). */
+    /** The sources from which it can infer the version order of a key (`--version-order`). */
     readonly sources: readonly string[]
     /** The types of anomalies that it knows (`--tolerate`), without `-process` and `-realtime`. */
     readonly anomalies: readonly string[]
     /**
-     * The checker at a level, by one of its names, with some of the sources; undefined when it is none.
-     * @throws NotInModel for a state that no key can begin in
+     * Builds the checker for a level (or an alias of it) and the given version-order sources. Returns undefined for an
+     * unknown level.
+     * @throws NotInModel for an invalid initial state
      */
     at(
       level: string,

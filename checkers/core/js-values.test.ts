@@ -28,7 +28,7 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
   ),
 }))
 
-test('values are equal in a history exactly if Node calls them equal', () => {
+test('two recorded values are equal exactly when isDeepStrictEqual says so', () => {
   const values = fc.sample(value, 400)
   const texts = values.map((one) => formatValue(one))
   const keys = values.map((one) => primitive(toRecordable(one)))
@@ -41,11 +41,11 @@ test('values are equal in a history exactly if Node calls them equal', () => {
   expect(wrong).toEqual([])
 })
 
-test('a model gets back what was recorded, with its classes', () => {
+test('a recorded value is restored with its content and its classes', () => {
   fc.assert(fc.property(value, (one) => isDeepStrictEqual(fromRecordable(toRecordable(one)), one)))
 })
 
-test('the order of entries counts only for states', () => {
+test('the order of entries is ignored unless it is explicitly kept', () => {
   const [one, other] = [new Set([1, 2]), new Set([2, 1])]
   expect(formatValue(one)).toBe(formatValue(other))
   expect(formatValue(one, 'kept')).not.toBe(formatValue(other, 'kept'))
@@ -58,7 +58,7 @@ test('a copy shares nothing with the original, but keeps the references within i
   expect([entry.bytes[0], copy.byName.get('a')!.bytes[0]]).toEqual([1, 2])
 })
 
-test('values of another realm, as Jest has it, equal ours', () => {
+test('values from another realm, as under Jest, equal local values', () => {
   const foreign = runInNewContext('({ at: new Date(1), all: new Map([[1, [2]]]) })')
   expect(formatValue(foreign)).toBe(formatValue({ at: new Date(1), all: new Map([[1, [2]]]) }))
 })
@@ -100,7 +100,7 @@ test.each([
   expect(() => toRecordable({ inner: [one] })).toThrow(message)
 })
 
-test('dates and maps that reach a checker directly differ too', () => {
+test('different dates and maps stay different without toRecordable', () => {
   expect(primitive([new Date(1), 1n])).not.toBe(primitive([new Date(2), 1n]))
   expect(primitive(new Map([[1, 1]]))).not.toBe(primitive(new Map([[2, 2]])))
 })

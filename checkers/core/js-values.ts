@@ -1,9 +1,10 @@
 /**
- * JavaScript values beyond JSON: `Date`, `Map`, `Set`, `bigint`, typed arrays, errors and class instances. Each has a
- * text, and two values are equal if their texts are. That is the equality of `assert.deepStrictEqual`, except that -0
- * equals 0, a `Buffer` equals a `Uint8Array`, and a property that is undefined equals a missing one.
+ * Support for JavaScript values that JSON cannot represent: `Date`, `Map`, `Set`, `bigint`, typed arrays, errors and class
+ * instances. Each value has a canonical text, and two values are equal if their texts are. That is the equality of
+ * `assert.deepStrictEqual`, except that -0 equals 0, a `Buffer` equals a `Uint8Array`, and a property that is undefined
+ * equals a missing one.
  *
- * Kinds are told by their tags and not by `instanceof`, because Jest and frames give a test its own `Map` and `Date`.
+ * Types are detected by their tags and not by `instanceof`, because Jest and iframes give a test its own `Map` and `Date`.
  */
 
 /** A value whose content cannot be seen, such as a function or an object with private fields. */
@@ -11,7 +12,7 @@ export class UncomparableValue extends Error {
   override readonly name = 'UncomparableValue'
 }
 
-/** In a history, `{ $js: text }` stands for a value beyond JSON. */
+/** In a history, `{ $js: text }` stands for a value that JSON cannot represent. */
 export interface JsValue {
   readonly $js: string
 }
@@ -21,8 +22,8 @@ export const isJsValue = (value: unknown): value is JsValue =>
   Object.keys(value as object).length === 1
 
 /**
- * The text of a value, much as one would write it: `Map { "a" => 1n }`. O(size · log size)
- * @param order `kept` tells apart maps, sets and objects that differ only in the order of their entries
+ * Formats a value much like source code: `Map { "a" => 1n }`. O(size · log size)
+ * @param order `kept` distinguishes maps, sets and objects that differ only in the order of their entries
  * @throws UncomparableValue
  */
 export const formatValue = (value: unknown, order: 'ignored' | 'kept' = 'ignored'): string => {
@@ -80,7 +81,7 @@ export const formatValue = (value: unknown, order: 'ignored' | 'kept' = 'ignored
 
 const isError = (kind: string): boolean => kind === 'Error' || kind === 'DOMException'
 
-/** The properties of a list, an error or a collection beside its content. */
+/** The additional properties of an array, an error or a collection, such as an error's `cause`. */
 const pickExtraFields = (kind: string, value: object): object => {
   const entries = Object.entries(value)
   if (kind === 'Array') return Object.fromEntries(entries.filter(([name]) => !/^\d+$/.test(name)))
@@ -154,7 +155,10 @@ export const toRecordable = (value: unknown): unknown => {
   })
 }
 
-/** A fresh copy of what `toRecordable` was given. @throws UncomparableValue if only the text is left, as in a file */
+/**
+ * Returns a fresh copy of the value that `toRecordable` was given.
+ * @throws UncomparableValue if only the text is left, as in a history that was read from a file
+ */
 export const fromRecordable = (value: unknown): unknown =>
   mapPlainData(value, (leaf) => {
     if (!isJsValue(leaf)) return leaf
@@ -196,7 +200,7 @@ const hasSymbolKeys = (value: object): boolean =>
 const hasJson = (value: object): value is { toJSON(): unknown } =>
   typeof (value as { toJSON?: unknown }).toJSON === 'function'
 
-/** Whether the enumerable properties of a class instance are all that it holds. */
+/** Whether all state of a class instance is in its enumerable properties. */
 const isTransparent = (value: object): boolean => {
   const { length } = Object.keys(value)
   const areAllVisible = length > 0 && length === Reflect.ownKeys(value).length
@@ -205,7 +209,7 @@ const isTransparent = (value: object): boolean => {
 
 const privateClasses = new WeakMap<object, boolean>()
 
-/** Only the source of a class shows its private fields, or the helpers into which a compiler has turned them. */
+/** Private fields are invisible to reflection, so this searches the class's source for them, native or transpiled. */
 const hasPrivateFields = (type: unknown): boolean => {
   if (typeof type !== 'function') return false
   if (!privateClasses.has(type)) {

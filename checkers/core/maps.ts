@@ -1,4 +1,4 @@
-/** Maps from keys to lists and to consecutive numbers, and sets of numbers that are joined. */
+/** Helpers for maps, and union-find. */
 
 /**
  * Looks up a name that comes from input. `table[name]` would also find what every object inherits:
@@ -14,7 +14,7 @@ export const appendTo = <K, V>(lists: Map<K, V[]>, key: K, value: V): void => {
   else list.push(value)
 }
 
-/** The number of a key; a new key gets the next number, from 0 on. */
+/** Interns a key: returns its number, and numbers new keys consecutively from 0. */
 export const numberFor = <K>(numbers: Map<K, number>, key: K): number => {
   const known = numbers.get(key)
   if (known !== undefined) return known
@@ -22,7 +22,10 @@ export const numberFor = <K>(numbers: Map<K, number>, key: K): number => {
   return numbers.size - 1
 }
 
-/** The number that stands for the set of a number (Tarjan's union-find, with path halving). @param parent a root is its own */
+/**
+ * The `find` of union-find, with path halving: returns the representative of a number's set.
+ * @param parent the parent of each number; a root is its own parent
+ */
 export const rootOf = (parent: { [at: number]: number }, number: number): number => {
   let at = number
   while (parent[at] !== at) {

@@ -1,6 +1,6 @@
 /**
- * A sequential model: the object as it behaves if one client uses it at a time, as pure functions over immutable
- * states. Each model is one file in `checkers/models/`, named as on the command line.
+ * Sequential models, as in Knossos and Porcupine. A model specifies how an object behaves if one client uses it at a time,
+ * with pure functions over immutable states. Each model is one file in `checkers/models/`, named as on the command line.
  */
 import type { Key } from './history/history.ts'
 import type { Primitive } from './primitive.ts'
@@ -9,7 +9,7 @@ export { canonical, isComposite, type Primitive, primitive, show, tag } from './
 
 /** One operation as the history recorded it, before a model reads it. */
 export interface Recorded {
-  /** Who did it: the owner of a lock is a part of its state. */
+  /** Lock models need the process, because the owner is part of a lock's state. */
   readonly process: number
   readonly f: string
   readonly key?: Key | undefined
@@ -18,31 +18,31 @@ export interface Recorded {
   readonly outcome: 'ok' | 'fail' | 'info'
   /** Value of the completion; undefined without one. */
   readonly result: unknown
-  /** Whether the completion carries an error: then its value says nothing about the object. */
+  /** Whether the completion has an error. If so, its value says nothing about the object. */
   readonly error: boolean
   /** When it was invoked and completed, ns. */
   readonly from?: number
   readonly to?: number
 }
 
-/** What may be chosen about a model. */
+/** The options of a model. */
 export interface Settings {
   /**
-   * The state of the object of every key before the first operation, in the shape that its operations have:
-   * the value of a register, the elements of a collection, a counter's number. Never written, or empty, unless given.
+   * The initial state of every key, in the form that operations use: a register's value, a collection's elements, a
+   * counter's number. By default, an object is unwritten or empty.
    */
   readonly initial?: unknown
   /**
-   * Whether a compare-and-set that failed without an error tells that the value was another one
-   * (`observe`, the default) or nothing at all (`drop`, as Jepsen has it).
+   * What a compare-and-set that failed without an error means. `observe` (the default): the register held a different value.
+   * `drop`: nothing, as in Jepsen.
    */
   readonly failedCas?: 'observe' | 'drop'
 }
 
-/** How a history of registers is read in columns; the choices are those of `Settings`. */
+/** The settings for reading a register history in columns. See `Settings`. */
 export interface RegisterSettings {
   readonly initial: Primitive
-  /** What the register of a key begins with, where keys differ. */
+  /** The initial value of a key, if keys have different ones. */
   readonly initialOf?: (key: Key | undefined) => Primitive
   readonly failedCas: 'observe' | 'drop'
   /** Whether compare-and-set is an operation of the model. */
@@ -58,22 +58,22 @@ export interface Model<S = unknown, O = unknown> {
   /** One line for `schism list`. */
   readonly summary: string
   readonly init: S
-  /** The same model with other settings. @throws NotInModel for an initial state that it does not have */
+  /** Returns the model with other settings. @throws NotInModel for an invalid initial state */
   configure?(settings: Settings): Model<S, O>
-  /** The model of the object of one key, where keys begin in different states (`configured`). */
+  /** The model for one key, if keys have different initial states. Set by `configureModel`. */
   ofKey?(key: Key | undefined): Model<S, O>
   /**
-   * Reads one recorded operation; undefined leaves it out: it did not happen or tells nothing. An
-   * operation of outcome `info` that is returned may take effect at any time after its invocation, or
-   * never; every other one takes effect once, between its invocation and its completion.
+   * Parses a recorded operation. Returns undefined to drop an operation that did not take effect or observed nothing. An
+   * `info` operation that is kept may take effect at any time after its invocation, or never. Every other operation takes
+   * effect once, between its invocation and its completion.
    * @throws NotInModel
    */
   operation(recorded: Recorded): O | undefined
   /** The state after the operation, or undefined when the operation is not possible in this state. */
   step(state: S, op: O): S | undefined
   /**
-   * True only for operations that change no state whatsoever: reads and observations. A write of the
-   * value that is already there is not pure, for it would change another state.
+   * Whether the operation is read-only in every state. A write of the current value is not pure, because it would change a
+   * different state.
    */
   pure(op: O): boolean
   /** Two states are equal exactly when their keys are. */
@@ -86,50 +86,49 @@ export interface Model<S = unknown, O = unknown> {
    */
   partition?(op: O, key: Key | undefined): Key | undefined
   /**
-   * Whether `cause` may be what makes `effect` possible, or gives it another effect. Where none of
-   * the remaining operations is an effect of one that is taken out of a legal order, the order must
-   * stay legal. With `installed` and `observed`, what installs a value may be the cause of what
-   * observed it, and of pure operations that observed none, and of nothing else.
-   * Absent: any operation may be the cause of any other.
+   * Whether `effect` may depend on `cause`: `cause` may enable it or change what it does. Removing an operation from a legal
+   * order must leave a legal order if no remaining operation depends on it.
+   *
+   * In a model with `installed` and `observed`, an operation that installs a value may explain only operations that observed
+   * that value, and pure operations that observed no value. By default, any operation may depend on any other.
    */
   explains?(cause: O, effect: O): boolean
   /**
-   * Operations that may be taken out together, all that have one group: a legal order without them, and
-   * without some of the indeterminate operations, stays legal. Undefined for an operation that has none.
+   * The group of an operation, if it has one. A group can be removed as a whole: a legal order stays legal without all
+   * operations of the group and without some of the indeterminate operations.
    */
   group?(op: O): Primitive | undefined
   /**
-   * The objects within a part that the operation concerns, or undefined for all that there are. Those that
-   * no operation ties together are independent of each other and each begin as `init`.
+   * The objects within a part that the operation accesses; undefined means all of them. Objects that no operation connects
+   * are independent of each other, and each starts as `init`.
    */
   touches?(op: O): readonly Primitive[] | undefined
-  /** For states that grow until they are forgotten; lets the search look ahead to the next read. */
+  /** For states that grow by appends until they are overwritten. Lets the search look ahead to the next read. */
   readonly growing?: {
-    /** Whether the state after it does not depend on the state before it. */
+    /** Whether the operation overwrites the state, so that the new state does not depend on the old one. */
     forgets(op: O): boolean
-    /** Whether operations that forget nothing can lead from the state to what the pure one saw. */
+    /** Whether appends alone can turn `state` into the value that `read` returned. */
     leadsTo(state: S, read: O): boolean
   }
-  /** The same question about a part in other words, of which fewer orders need to be tried; undefined where there is none. */
+  /** Returns an equivalent problem with a smaller search space, if there is one. */
   reduced?(part: Part<O>): Reduced | undefined
   /**
-   * Present exactly where every part is a register with read, write and compare-and-set: then the history
-   * may be read in columns (`shared/registers/registers.ts`) instead of operation by operation.
+   * Present if and only if every part is a register with read, write and compare-and-set. The history can then be read in
+   * columns (`shared/registers/registers.ts`) instead of operation by operation.
    */
   readonly registers?: RegisterSettings
   /**
-   * Present where the operations are `SetOp` (`models/set.ts`) or else `CollectionOp`: then a history in which
-   * every element is inserted once may be decided without a search
-   * (`strong-consistency/linearizable/collections/decide-part.ts`).
+   * Present if the operations are `SetOp` (`models/set.ts`) or `CollectionOp`. A history that inserts each element only once
+   * may then be decided without a search (`strong-consistency/linearizable/collections/decide-part.ts`).
    */
   readonly collection?: 'set' | 'queue' | 'stack' | 'priority-queue'
   /** What the operation did, in the past tense: "read 7". */
   describe(op: O): string
   /** Why the operation is not possible in this state. If present, a proof begins with the operation that is wrong. */
   describeExpected?(state: S, op: O): string
-  /** The value that it shows to have been there when it took effect, where there is one. */
+  /** The value that the operation observed when it took effect, if any. */
   observed?(op: O): { readonly value: Primitive } | undefined
-  /** The value that it left behind, where that does not depend on the state. */
+  /** The value that the operation wrote, if that value does not depend on the previous state. */
   installed?(op: O): { readonly value: Primitive } | undefined
 }
 
@@ -141,26 +140,27 @@ export interface Part<O> {
   readonly start: Int32Array
   /** Position of its completion, or NEVER (shared/part.ts). */
   readonly end: Int32Array
-  /** The operations that have an end, in the order of their ends. */
+  /** The operations that have an end, sorted by it. */
   readonly returns: Int32Array
 }
 
-/** A part in words of its own: the same operations, by their numbers. */
+/** A part restated for another model, with a smaller search space. Operations keep their numbers. */
 export interface Reduced<S = unknown, R = unknown> {
   readonly part: Part<R>
   readonly model: Model<S, R>
   /**
-   * Present where only an order that is found is an answer: the operations without which it would always be one.
-   * The part has an order only if these have one.
+   * Present if the reduction is inexact: a linearization of it is valid, but finding none proves nothing. Lists the
+   * operations for which it is exact. The part is linearizable only if these are.
    */
   readonly certain?: readonly number[]
-  /** The operations in an order that the first model allows, from one that this model allows. */
+  /** Converts a legal order of the reduced model into a legal order of the original model. */
   readonly legalOrder: (order: readonly number[]) => number[]
 }
 
 /**
- * A model with the settings that somebody chose. `initials` are the states of single keys, by their names;
- * all other keys begin as `initial`. @throws NotInModel for what the model cannot be told
+ * Applies the user's settings to a model. `initials` has the initial states of single keys; all other keys start as
+ * `initial`.
+ * @throws NotInModel if the model does not support the settings
  */
 export const configureModel = <S, O>(
   model: Model<S, O>,

@@ -7,7 +7,7 @@ interface Described<Value> {
   /** One line for help texts. It leaves out the range and the unit, which are shown beside it. */
   readonly summary: string
   readonly default?: Value
-  /** For an option without a default: what applies if the user sets nothing, in words. */
+  /** For an option without a default: a description of what happens if the user does not set it. */
   readonly usually?: string
   /** The values that a hunt chooses from if the user sets none. */
   readonly drawn?: readonly Value[]

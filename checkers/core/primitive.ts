@@ -1,13 +1,15 @@
-/** Values of operations as primitives: how checkers compare them and how they write them. */
+/** Converts the values of operations to primitives, which checkers compare and print. */
 
 import { formatValue, isJsValue, kindOf } from './js-values.ts'
 
 export type Primitive = string | number | boolean | null
 
 /**
- * Any JSON value as a primitive with the same equality, which is the one that all checkers go by: objects are equal whatever the
- * order of their keys, lists element by element, and a text never equals a number. Lists and objects become their canonical text
- * behind a mark; a text that begins with the mark is written like them, so that it equals none of them.
+ * Converts a JSON value to a primitive, so that `===` compares by content. All checkers use this equality: the order of an
+ * object's keys does not matter, lists are compared element by element, and a string never equals a number.
+ *
+ * A list or an object becomes `MARK` followed by its canonical text. A string that starts with `MARK` is encoded in the same
+ * way, so that it cannot collide with them.
  */
 export const primitive = (value: unknown): Primitive => {
   if (value === undefined || value === null) return null
@@ -21,7 +23,7 @@ export const isComposite = (value: Primitive): value is string =>
 
 const MARK = '\u0000'
 
-/** A value as text, the same for equal values. O(value · log keys) */
+/** Serializes a value so that equal values have the same text. O(value · log keys) */
 export const canonical = (value: unknown): string => {
   if (typeof value === 'bigint') return formatValue(value)
   if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null'
@@ -34,7 +36,7 @@ export const canonical = (value: unknown): string => {
   return `{${entries.map(([key, inner]) => `${JSON.stringify(key)}:${canonical(inner)}`).join()}}`
 }
 
-/** A primitive as people read it. */
+/** Formats a primitive for messages, and abbreviates long ones. */
 export const show = (value: Primitive): string => {
   if (value === null) return 'nil'
   if (typeof value !== 'string') return String(value)

@@ -1,11 +1,12 @@
 /**
- * The completions of updates. Tools differ in what they record there: the value that was written, the previous one, a version.
- * A guess would cause false violations and ignoring the value would hide real ones, so a value that says more is refused.
+ * Validates the completion values of updates. Tools record different things there: the new value, the previous value, a
+ * version. Guessing would cause false violations, and ignoring the value would hide real ones. So any value other than a
+ * plain acknowledgement is rejected.
  */
 import { type History, NEMESIS, OK } from './history/history.ts'
 import { NotInModel, primitive, type Recorded, show } from './model.ts'
 
-/** Whether the result of an update says no more than that it happened: it is absent, the argument, true or "ok". */
+/** Whether the result of an update is a plain acknowledgement: absent, the argument, true or "ok". */
 export const isAcknowledgement = (value: unknown, result: unknown): boolean =>
   result === undefined ||
   result === null ||
@@ -13,7 +14,7 @@ export const isAcknowledgement = (value: unknown, result: unknown): boolean =>
   (result === true && value !== false) ||
   (typeof result === 'string' && result.toLowerCase() === 'ok')
 
-/** The same for a compare-and-set, which may also report that it saw the expected value: `[from, to, from]`. */
+/** Like `isAcknowledgement`, but a compare-and-set may also report that it saw the expected value: `[from, to, from]`. */
 export const isCasAcknowledgement = (pair: readonly unknown[], result: unknown): boolean =>
   isAcknowledgement(pair, result) || primitive(result) === primitive([pair[0], pair[1], pair[0]])
 
@@ -27,8 +28,8 @@ export const requireAcknowledgement = ({ f, outcome, value, result }: Recorded):
 }
 
 /**
- * The same for all operations of a history that have one of these names. O(n).
- * @param isUnderstood accepts further results
+ * Like `requireAcknowledgement`, for every operation of a history whose `f` is in `names`. O(n).
+ * @param isUnderstood accepts additional results
  * @throws NotInModel
  */
 export const requireAcknowledgements = (

@@ -13,7 +13,7 @@ const historyOf = (...outcomes: readonly (readonly [type: string, answer?: unkno
     ]) as never,
   )
 
-test('an answer that is not the expected one is a violation, with its command', () => {
+test('an unexpected answer is a violation that names its command', () => {
   const verdict = commands(historyOf(['ok', [[1]]], ['ok', [[0]]]), unlimited)
   expect(verdict).toMatchObject({
     valid: false,
@@ -27,7 +27,7 @@ test('an answer that is not the expected one is a violation, with its command', 
   })
 })
 
-test('all as expected is valid; an error leaves it open', () => {
+test('expected answers are valid, and an indeterminate command makes the verdict unknown', () => {
   expect(commands(historyOf(['ok', [[1]]]), unlimited).valid).toBe(true)
   expect(commands(historyOf(['ok', [[1]]], ['info']), unlimited).valid).toBe('unknown')
 })
@@ -35,8 +35,8 @@ test('all as expected is valid; an error leaves it open', () => {
 const isAsExpected = (answer: unknown, expected: unknown): boolean =>
   findDifference(answer, expected) === undefined
 
-describe('an answer is as expected', () => {
-  test('when it is equal', () => {
+describe('findDifference', () => {
+  test('matches any value with itself, and scalars only if they are equal', () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (one, other) => {
         expect(isAsExpected(one, one)).toBe(true)
@@ -54,7 +54,7 @@ describe('an answer is as expected', () => {
     [null, {}, false],
     [[], {}, false],
     [{ a: [1] }, { a: [1] }, true],
-  ])('%j, expected %j: %s', (answer, expected, isRight) => {
+  ])('%j matches the expected %j: %s', (answer, expected, isRight) => {
     expect(isAsExpected(answer, expected)).toBe(isRight)
   })
 })

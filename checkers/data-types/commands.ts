@@ -1,7 +1,7 @@
 /**
- * Commands in a system's own language, each with the answer that is right. For bugs that a fixed order of steps shows: a
- * plan has the commands, so there is nothing to search for. O(n).
- * - `unexpected-answer`: a command was answered otherwise.
+ * Checks scripted commands in a system's own language against their expected answers. This is for bugs that a fixed sequence
+ * of steps reproduces, so no search is needed. O(n).
+ * - `unexpected-answer`: the answer to a command differs from the expected one.
  */
 
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
@@ -50,13 +50,13 @@ const readCommand = ({ index, value }: HistoryEvent): Value => {
 }
 
 interface Difference {
-  /** Where it is: `answer.state.messages`, `answer[0]`. */
+  /** The path of the difference: `answer.state.messages`, `answer[0]`. */
   readonly place: string
   readonly found: unknown
   readonly expected: unknown
 }
 
-/** The first difference from what is expected. Lists must be equal; objects may have more fields. */
+/** Finds the first mismatch. Lists must have the expected length; objects may have additional fields. */
 export const findDifference = (
   found: unknown,
   expected: unknown,

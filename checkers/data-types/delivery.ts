@@ -1,13 +1,13 @@
 /**
- * Whether every committed change is announced, and nothing else is: the promise of a transactional outbox (Richardson,
- * "Microservices Patterns", 2018, section 3.3.7) and of change data capture. Each key is one aggregate. A read asks the consumer
- * what it has processed, and afterwards the database what is committed.
+ * Checks that a consumer receives every committed change and nothing else. This is the guarantee of a transactional outbox
+ * (Richardson, "Microservices Patterns", 2018, section 3.3.7) and of change data capture. Each key is one aggregate. A read
+ * first asks the consumer what it has processed, and then asks the database what is committed.
  *
- * - `phantom`: a change was delivered and is not committed, or is committed although its transaction failed.
- * - `lost`: a change was acknowledged or read, and is not committed later.
- * - `undelivered`: a committed change is not delivered a grace period after the last fault.
- * - `reordered`: the consumer first saw two changes in another order than that of their commits.
- * - `duplicated`: the consumer has processed a change twice. Allowed if delivery is at-least-once.
+ * - `phantom`: a change was delivered but is not committed, or is committed although its transaction failed.
+ * - `lost`: a change was acknowledged or read, but a later read does not find it committed.
+ * - `undelivered`: a committed change is still not delivered a grace period after the last fault.
+ * - `reordered`: the consumer first saw two changes in the opposite order of their commits.
+ * - `duplicated`: the consumer processed a change twice. This is allowed if delivery is at-least-once.
  *
  * O(reads × changes).
  */
@@ -24,7 +24,7 @@ export interface Deliveries {
 }
 
 export type DeliveryCall =
-  /** One transaction with a change and its announcement. With `rollsBack`, it is rolled back at its end, and fails. */
+  /** One transaction that writes a change and its outbox message. With `rollsBack`, it rolls back at the end and fails. */
   | {
       readonly f: 'commit'
       readonly key?: Key

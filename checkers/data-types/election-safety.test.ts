@@ -16,7 +16,7 @@ const saw = (process: number, value: unknown): string[] => [
 ]
 const judge = (...text: readonly string[]): Verdict => electionSafety(lines(...text), unlimited)
 
-test('a leader of each term, seen by many and late, is safe', () => {
+test('one leader per term is valid, even if it is observed repeatedly or late', () => {
   const text = [
     ...saw(0, { term: 1, leader: 'n1' }),
     ...saw(1, { term: 2, leader: 'n2' }),
@@ -30,7 +30,7 @@ test('a leader of each term, seen by many and late, is safe', () => {
 
 describe('a term with two leaders is a violation', () => {
   // Ongaro and Ousterhout 2014, figure 3: "at most one leader can be elected in a given term".
-  test('that two clients saw', () => {
+  test('when two clients observe them', () => {
     const text = [...saw(0, { term: 4, leader: 'n1' }), ...saw(1, { term: 4, leader: 'n3' })]
     expect(found(judge(...text))).toEqual([
       {
@@ -44,7 +44,7 @@ describe('a term with two leaders is a violation', () => {
     ])
   })
 
-  test('that one answer tells', () => {
+  test('when one response lists both', () => {
     const both = [
       { term: 4, leader: 'n1' },
       { term: 4, leader: 'n2' },
@@ -52,7 +52,7 @@ describe('a term with two leaders is a violation', () => {
     expect(found(judge(...saw(0, both)))[0]?.ops).toEqual([0])
   })
 
-  test('that the nemesis saw', () => {
+  test('when the nemesis observes them', () => {
     const observed = (leader: string): EventInput => ({
       process: 'nemesis',
       type: 'info',
@@ -64,7 +64,7 @@ describe('a term with two leaders is a violation', () => {
   })
 })
 
-test('terms of different keys are different terms; without observations it is unknown', () => {
+test('each key has its own terms, and a history without observations is unknown', () => {
   const at = (key: string, leader: string) => [
     `0 invoke leader@${key}`,
     `0 ok leader@${key} {"term":1,"leader":"${leader}"}`,

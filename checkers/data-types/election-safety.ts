@@ -45,7 +45,7 @@ export const electionSafety: Checker = defineChecker('election-safety', (history
   )
 })
 
-/** Who was seen to lead, and the position of the event that says so. */
+/** An observed leader, and the position of the observation. */
 interface Leader {
   readonly name: Primitive
   readonly position: number

@@ -1,12 +1,13 @@
 /**
- * The contents of files under writes and record appends, as in table 1 of Ghemawat et al., "The Google File System", 2003. A
- * file is a list of cells. Each mutation fills `size` cells with its own number, so a cell names the mutation that wrote it.
+ * Checks the contents of files under writes and record appends, as in table 1 of Ghemawat et al., "The Google File System",
+ * 2003. A file is a list of cells. Each mutation fills `size` cells with its own number, so a cell identifies the mutation
+ * that wrote it.
  *
- * - `lost`: a region is not *defined*. An acknowledged mutation is missing from a cell of a later read, and no write that is
- *   concurrent with it or later has replaced it.
- * - `inconsistent`: two reads differ in a cell although all writes to it had succeeded before both. Concurrent writes may mix,
- *   but all clients must see the same mixture. After a write of unknown outcome, its cells may differ.
- * - `phantom`: a cell holds what no mutation could have put there.
+ * - `lost`: a region is not *defined*. An acknowledged mutation is missing from a cell in a later read, and no concurrent or
+ *   later write has replaced it.
+ * - `inconsistent`: two reads differ in a cell, although all writes to it had succeeded before both. Concurrent writes may
+ *   interleave, but all clients must see the same result. After an indeterminate write, its cells may differ.
+ * - `phantom`: a cell holds a record that no mutation could have put there.
  * - `duplicated`: a record is in a file twice. That is allowed, like padding, unless appends are exactly-once.
  *
  * O(reads × cells × mutations of a cell).
@@ -101,7 +102,7 @@ const listMutationsByCell = ({ reads, updates, meter }: File) => {
   for (const one of updates) {
     const { offset, size } = one.value
     if (offset === undefined || one.outcome === 'fail') continue
-    // All cells outside of every read are equally empty, so one on each side stands for the others.
+    // Cells outside the range of all reads are empty in every read, so checking one on each side is enough.
     const end = Math.min(offset + size, Math.max(offset, length) + 1)
     for (let cell = offset; cell < end; cell = Math.max(0, cell + 1)) {
       meter.step()
@@ -118,7 +119,7 @@ const checkCell = (
   mutations: readonly Step<Mutation>[],
   { staleMs }: FileOptions,
 ): void => {
-  /** The first read after each number of mutations, with none under way. */
+  /** Maps a number of completed mutations to the first read that followed them while no mutation was in progress. */
   const settled = new Map<number, Step<Cells>>()
   const show = (read: Step<Cells>): string => `${name(read)} has ${read.value[cell] ?? 'nothing'}`
   for (const read of reads) {

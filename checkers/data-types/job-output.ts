@@ -17,7 +17,7 @@ import { defineRules, GRACE_MS } from '../shared/rules.ts'
 
 export interface JobStatus {
   readonly state: 'unknown' | 'running' | 'done'
-  /** Of a job that is done: the lines of all its output files, in any order. */
+  /** For a finished job: the lines of all its output files, in any order. */
   readonly output?: readonly (readonly [word: string, count: number])[]
 }
 

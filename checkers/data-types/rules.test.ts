@@ -1,6 +1,6 @@
 /**
- * The checkers of shared/rules.ts. Each is compared with an oracle that enumerates what a correct system could answer, and has one
- * history for each anomaly.
+ * Tests the checkers that are built on shared/rules.ts. Each is compared with an oracle that enumerates what a correct
+ * system could answer, and has one history for each anomaly.
  */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -74,7 +74,7 @@ describe('file-contents', () => {
     )
   })
 
-  test('a record must be whole at its offset, unless the read may be stale', () => {
+  test('a record must be complete at its offset unless reads may be stale, and must not appear before its append', () => {
     expect(inTurn(relaxed, append, ['read', [1, 1, 1]])).toBe('lost')
     expect(
       inTurn(fileContentsWith({ appends: 'at-least-once', staleMs: 1500 }), append, ['read', []]),
@@ -82,7 +82,7 @@ describe('file-contents', () => {
     expect(inTurn(relaxed, ['read', [1]], append)).toBe('phantom')
   })
 
-  test('concurrent writes may mix, but alike for all readers', () => {
+  test('concurrent writes may interleave, but all readers must see the same result', () => {
     const thenRead = (second: Op, ...reads: number[][]) =>
       judge(relaxed, inRounds([write(1), second], ...reads.map((cells): Op[] => [['read', cells]])))
     expect(thenRead(write(2), [1, 2], [1, 2])).toBe('true')
@@ -158,7 +158,7 @@ describe('delivery', () => {
     expect(inTurn(check, ...commits, ['read', { committed, delivered }])).toBe(expected)
   })
 
-  test('at-least-once allows duplicates, and a message may be under way during the grace period', () => {
+  test('at-least-once allows duplicates, and an undelivered change is unknown during the grace period', () => {
     const lenient = deliveryWith({ delivery: 'at-least-once', graceMs: 9000 })
     expect(inTurn(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1, 2, 1] }])).toBe(
       'true',
@@ -223,7 +223,7 @@ describe('job-output', () => {
     expect(inTurn(jobOutputWith(5000), submit, ['read', { state: 'running' }])).toBe('unknown')
   })
 
-  test('a value of another shape is unknown, with its place', () => {
+  test('a malformed value is reported with its operation and the expected shape', () => {
     expect(jobOutputWith(0)(inRounds([['read', 7]]), unlimited)).toMatchObject({
       reason: expect.stringMatching(/operation 0: .*\{state, output\}/),
     })
@@ -233,7 +233,7 @@ describe('job-output', () => {
 describe('saga-outcome', () => {
   const check = sagaOutcomeWith(0)
 
-  test('of all final states of two steps, accepts those that a saga can reach', () => {
+  test('accepts exactly the final states that a correct two-step saga can reach', () => {
     const counts = [0, 1, 2].flatMap((done) => [0, 1, 2].map((undone) => [done, undone]))
     const accepted = ['unknown', 'running', 'completed', 'compensated'].flatMap((state) =>
       counts
@@ -247,7 +247,7 @@ describe('saga-outcome', () => {
     ])
   })
 
-  test('a coordinator that gives up every saga is not called valid', () => {
+  test('the verdict is unknown if the coordinator compensates every saga needlessly', () => {
     const judge = (...states: readonly string[]) => {
       const events = states.flatMap((state, key) => {
         const status = { state, steps: [state === 'completed' ? [1, 0] : [0, 0]] }
@@ -262,7 +262,7 @@ describe('saga-outcome', () => {
     expect([judge(...givenUp), judge(...givenUp, 'completed')]).toEqual(['unknown', true])
   })
 
-  test('an outcome is final, and no step outlives a forgotten saga', () => {
+  test('an outcome must not change, and a forgotten saga must leave no step done', () => {
     const read = (state: string, undone: number): Op => ['read', { state, steps: [[1, undone]] }]
     expect(inTurn(check, ['start', {}], read('completed', 0), read('compensated', 1))).toBe(
       'changed-outcome',
@@ -273,7 +273,7 @@ describe('saga-outcome', () => {
   })
 })
 
-test('watch-order accepts a session exactly if a cache that notifications empty is never stale', () => {
+test('watch-order accepts a session exactly if a cache that is invalidated by its notifications is never stale', () => {
   const steps = fc.array(
     fc.record({ value: fc.nat(1), isNotified: fc.boolean(), isNew: fc.boolean() }),
     { minLength: 1, maxLength: 5 },

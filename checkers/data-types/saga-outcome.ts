@@ -25,7 +25,7 @@ export interface SagaStatus {
 }
 
 export type SagaCall =
-  /** The service of the step `refusedAt`, counted from 0, refuses it. Then the saga must be compensated. */
+  /** `refusedAt` is the index of a step that its service will reject. The saga must then be compensated. */
   | {
       readonly f: 'start'
       readonly key?: Key
@@ -40,7 +40,7 @@ const isStatus = ({ state, steps }: SagaStatus): boolean =>
 export const hasEffect = ({ steps }: SagaStatus): boolean =>
   steps.some(([done, undone]) => done > undone)
 
-/** A coordinator may compensate any saga. If it does so with this many and completes none, the run has tested nothing. */
+/** A coordinator may compensate any saga. But a run is vacuous if no saga completes and this many are compensated needlessly. */
 const MOST_GIVEN_UP = 20
 
 export const sagaOutcomeWith = (graceMs: number): Checker =>
@@ -56,7 +56,7 @@ export const sagaOutcomeWith = (graceMs: number): Checker =>
     checkSagas(graceMs, { completed: 0, givenUp: 0 }),
   )
 
-/** @param ended is updated with each saga */
+/** @param ended counters that the check updates for each saga */
 const checkSagas = (graceMs: number, ended: { completed: number; givenUp: number }): Checker =>
   defineRules<SagaCall>(
     'saga-outcome',

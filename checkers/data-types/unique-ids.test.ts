@@ -13,7 +13,7 @@ const given = (process: number, id: unknown): string[] => [
   `${process} ok generate ${JSON.stringify(id)}`,
 ]
 
-test('ids of any kind that differ are unique', () => {
+test('distinct IDs of any type are valid', () => {
   const text = [...given(0, 1), ...given(1, '1'), ...given(0, ['n1', 1]), ...given(0, 'a')]
   expect(uniqueIds(lines(...text), unlimited)).toEqual({
     valid: true,
@@ -22,7 +22,7 @@ test('ids of any kind that differ are unique', () => {
 })
 
 // Jepsen's own `unique-ids` docstring: all ok :generate operations must have distinct values.
-test('an id given twice is duplicated, and both operations are named', () => {
+test('an ID that is returned repeatedly is a duplicate, and the proof has its first two operations', () => {
   const text = [...given(0, 7), ...given(1, 8), ...given(2, 7), ...given(3, 7)]
   expect(uniqueIds(lines(...text), unlimited)).toMatchObject({
     valid: false,
@@ -40,7 +40,7 @@ test('an id given twice is duplicated, and both operations are named', () => {
   })
 })
 
-describe('it is unknown when', () => {
+describe('the verdict is unknown when', () => {
   const reasons: Record<string, readonly [readonly string[], string]> = {
     'no id was generated': [['0 invoke generate', '0 fail generate'], 'no id was generated'],
     'an answer has no id': [
@@ -58,7 +58,7 @@ describe('it is unknown when', () => {
     })
 })
 
-test('on random histories it finds exactly the ids given twice, with minimal proofs', () => {
+test('on random histories the checker finds exactly the duplicate IDs, with minimal proofs', () => {
   const histories = interleavings({
     call: fc.constant({ f: 'generate', value: null }),
     answer: (_, pick) => (pick % 8 === 0 ? 'a' : pick),

@@ -1,7 +1,6 @@
 /**
- * Whether identifiers are unique: `generate` completes ok with the id as its value, and two equal ids are
- * `duplicated`. As Jepsen's `unique-ids`, but an ok completion without a value is unknown, not the id nil.
- * O(n).
+ * Checks that `generate` never returns the same ID twice (`duplicated`). It is like Jepsen's `unique-ids`, except that an ok
+ * completion without a value makes the verdict unknown instead of counting as the ID nil. O(n).
  */
 import type { Anomaly, Checker, CheckerPlugin, Stats } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, OK } from '../core/history/history.ts'
@@ -42,7 +41,7 @@ export const uniqueIds: Checker = definePerKeyChecker('unique-ids', (history, me
   return makeVerdict([formatDuplicated(history, duplicates)], [], stats, vacuous)
 })
 
-/** Where an id was given a second time, and how often in all. */
+/** The positions of the first two completions that returned an ID, and the total number of them. */
 interface Duplicate {
   readonly first: number
   readonly second: number
@@ -67,7 +66,7 @@ const formatDuplicated = (
   return makeAnomaly(history, 'duplicated', summary, [partner[first]!, partner[second]!], ids)
 }
 
-/** The lowest and the highest id, where all are numbers. */
+/** The lowest and the highest ID, if all IDs are numbers. */
 const findRange = (given: ReadonlyMap<Primitive, number>): Stats => {
   let lowest = Number.POSITIVE_INFINITY
   let highest = Number.NEGATIVE_INFINITY

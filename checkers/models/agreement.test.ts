@@ -1,4 +1,4 @@
-/** Every model here: the search agrees with the definition, and what `explains` and `group` promise holds. */
+/** For each model: the checker agrees with brute force, and `explains` and `group` satisfy their contracts. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
@@ -19,13 +19,13 @@ import { collectionSubjects } from '../testing/subjects-collections.ts'
 const seed = 20261121
 const numRuns = runsOf(2000)
 
-/** Random histories with the model that they are drawn for. */
+/** Generates random histories, each paired with the model that it was generated for. */
 const histories = <S>(subject: Subject<S>, most: number) =>
   beginnings(subject).chain((begun) =>
     randomHistories(begun, most).map((history) => ({ history, model: begun.model })),
   )
 
-describe('the search agrees with the definition on random histories of a', () => {
+describe('the checker agrees with brute force on random histories of a', () => {
   for (const subject of collectionSubjects)
     test(subject.model.name, () => {
       const seen = { true: 0, false: 0 }
@@ -45,7 +45,7 @@ describe('the search agrees with the definition on random histories of a', () =>
     })
 })
 
-/** The operations of a history as its model reads them; undefined for what tells nothing. */
+/** Parses each operation with the model. `op` is undefined for operations that the model ignores. */
 const readings = (history: History, model: Model) =>
   [...history.operations()].map(({ invoke, completion, outcome }) => ({
     index: invoke.index,
@@ -64,7 +64,7 @@ const mayExplain = (model: Model, cause: Reading, effect: Reading): boolean =>
   !model.pure(cause.op) &&
   model.explains!(cause.op, effect.op)
 
-describe('what is linearizable stays so without some operations and all that they explain: a', () => {
+describe('dropping operations along with everything that they explain preserves linearizability for a', () => {
   for (const subject of collectionSubjects)
     test(subject.model.name, () => {
       let cut = 0
@@ -85,7 +85,7 @@ describe('what is linearizable stays so without some operations and all that the
     })
 })
 
-describe('a proof loses its force with any operation that explains none of the others: a', () => {
+describe('a proof becomes linearizable without any group, or any operation that explains no other, for a', () => {
   for (const subject of collectionSubjects)
     test(subject.model.name, () => {
       let proofs = 0
@@ -113,7 +113,7 @@ describe('a proof loses its force with any operation that explains none of the o
     })
 })
 
-describe('what is linearizable stays so without any of its groups: a', () => {
+describe('dropping whole groups preserves linearizability for a', () => {
   for (const subject of collectionSubjects.filter(({ model }) => model.group))
     test(subject.model.name, () => {
       fc.assert(
@@ -131,7 +131,7 @@ describe('what is linearizable stays so without any of its groups: a', () => {
     })
 })
 
-describe('one client after another gets from a right object only what the model allows: a', () => {
+describe('the model accepts every sequential run of a correct', () => {
   for (const { model, ...subject } of collectionSubjects)
     test(model.name, () => {
       fc.assert(

@@ -1,7 +1,7 @@
 /**
- * A register with read, write, compare-and-set and delete, which writes null.
- * A compare-and-set that failed with [from, to, saw] is a read
- * of `saw`; with [from, to] it shows that the value was not `from`. A failure with an error shows nothing.
+ * A register with read, write, compare-and-set and delete, which writes null. A compare-and-set that fails with [from, to,
+ * saw] counts as a read of `saw`. If it fails with [from, to], it shows only that the value was not `from`. If it fails with
+ * an error, it is ignored.
  */
 import {
   type Model,
@@ -24,7 +24,7 @@ export type RegisterOp =
   | { readonly f: 'read'; readonly value: Primitive; readonly failedCas?: Pair }
   | { readonly f: 'write'; readonly value: Primitive }
   | { readonly f: 'cas'; readonly from: Primitive; readonly to: Primitive }
-  /** A failed compare-and-set that did not tell what it saw. */
+  /** A failed compare-and-set that did not report the value it saw. */
   | { readonly f: 'differs'; readonly from: Primitive; readonly failedCas: Pair }
 
 type Pair = readonly [from: Primitive, to: Primitive]
@@ -97,8 +97,8 @@ const opKey = (op: RegisterOp): string => {
 }
 
 /**
- * An install of v can be removed from a legal order if no remaining operation saw v, expected v or relied on
- * the absence of another value: then only blind writes follow it.
+ * A write of v can be removed from a legal order unless a remaining operation read v, expected v, or relied on another value
+ * being absent. In all other cases the next operation can only be a blind write.
  */
 const explains = (cause: RegisterOp, effect: RegisterOp): boolean => {
   const left = getInstalled(cause)

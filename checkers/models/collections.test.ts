@@ -70,9 +70,8 @@ const herlihyWing: readonly Case[] = [
   },
 ]
 
-// Bouajjani, Emmi, Enea and Hamza, "On Reducing Linearizability to State Reachability", ICALP 2015,
-// and Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs", CONCUR 2013: the ways
-// in which a queue or a stack goes wrong.
+// The violation patterns of queues and stacks, from Bouajjani, Emmi, Enea and Hamza, "On Reducing Linearizability to State
+// Reachability", ICALP 2015, and Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs", CONCUR 2013.
 const badPatterns: readonly Case[] = [
   {
     claim: 'VFresh: nobody had enqueued what came out',

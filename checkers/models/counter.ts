@@ -1,6 +1,6 @@
 /**
- * A counter: `add` of a whole number, `increment` and `decrement` by one or by their value, `read`, and
- * `add-and-get`, which returns the sum. The other updates may repeat their amount, but return nothing else.
+ * A counter with `add` (an integer), `increment` and `decrement` (by their value, default 1), `read`, and `add-and-get`,
+ * which returns the new sum. The other updates may echo their amount, but must not return another value.
  */
 import { type Model, NotInModel, type Recorded, type Settings } from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'
@@ -54,7 +54,7 @@ const readOperation = (recorded: Recorded): CounterOp | undefined => {
 }
 
 const readWholeNumber = (value: unknown): number => {
-  // Minus zero would be a second zero.
+  // Adding 0 turns -0 into 0.
   if (typeof value === 'number' && Number.isSafeInteger(value)) return value + 0
   throw new NotInModel(`value ${JSON.stringify(value)}: expected a whole number`)
 }

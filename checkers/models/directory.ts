@@ -1,12 +1,12 @@
 /**
- * The names in a file system. Create and rename are atomic, and replace a file that has the name already. A delete may
- * succeed also if there is no such file.
+ * A file system directory. Create and rename are atomic, and replace any existing file with that name. A delete may succeed
+ * even if the file does not exist.
  */
 import type { Key } from '../core/history/history.ts'
 import { type Model, NotInModel, type Recorded } from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'
 
-/** Path → the number of the file. */
+/** Maps each path to its file number. */
 type Names = Readonly<Record<string, number>>
 
 export type DirectoryCall =

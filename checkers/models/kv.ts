@@ -21,7 +21,7 @@ export const configure = (settings: Settings = {}): Model<string, KvOp> => ({
   stateKey: (state) => state,
   opKey: (op) => op.f[0] + op.text,
   partition: (_op, key) => key,
-  // Up to the next put, a get starts with the text of the put and contains that of each append.
+  // Until the next put, a get's result starts with the last put's text and contains the text of every append since.
   explains: (cause, effect) => {
     if (effect.f !== 'get' || cause.f === 'get') return false
     return cause.f === 'put' ? effect.text.startsWith(cause.text) : effect.text.includes(cause.text)

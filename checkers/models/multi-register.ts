@@ -20,10 +20,10 @@ import { describeDeleteArgument } from '../core/results.ts'
 import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
 
 export interface MultiRegisterOp {
-  /** What the registers held before the transaction. */
+  /** External reads: the values that the registers must hold before the transaction. */
   readonly reads: readonly Access[]
   readonly writes: ReadonlyMap<Primitive, Primitive>
-  /** Whether it read something else than it had written itself. */
+  /** Whether a read contradicts the transaction's own earlier write. */
   readonly contradictory: boolean
   readonly accesses: readonly Access[]
 }
@@ -39,7 +39,7 @@ export interface MultiRegisterState {
   readonly values: CanonicalMap
 }
 
-/** `initial` is one value for all registers, or an object with one for each name. */
+/** `initial` is either one value for all registers, or an object that maps register names to values. */
 export const configure = (settings: Settings = {}): Model<MultiRegisterState, MultiRegisterOp> => {
   const initial = readInitialValues(settings.initial)
   return {

@@ -1,6 +1,6 @@
 /**
- * A mutex as in Knossos: `acquire` when it is free, `release` when it is held, by any process. The model `lock`
- * has holders.
+ * A mutex as in Knossos: `acquire` succeeds when it is free, and any process may `release` it when it is held. Use the
+ * `lock` model to track the holder.
  */
 import { type Model, NotInModel, type Settings } from '../core/model.ts'
 
@@ -13,7 +13,7 @@ export const configure = (settings: Settings = {}): Model<boolean, MutexOp> => (
   configure,
   init: readHeld(settings.initial ?? false),
   operation: ({ f, outcome, result }) => {
-    // An answer of false is a refusal.
+    // A result of false means that the request was refused.
     const isRefused = outcome === 'fail' || (outcome === 'ok' && result === false)
     if (f === 'acquire' || f === 'release') return isRefused ? undefined : f
     throw new NotInModel(`f ${JSON.stringify(f)}: expected acquire or release`)

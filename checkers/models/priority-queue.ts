@@ -1,7 +1,4 @@
-/**
- * A priority queue of numbers: `insert` one, `extract-min` the smallest or `peek` at it. An extraction that returns null found
- * it empty.
- */
+/** A priority queue of numbers with `insert`, `extract-min` and `peek`. An extraction returns null if the queue is empty. */
 import { NotInModel } from '../core/model.ts'
 import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
 import { createCollectionModel } from './shared/collection-model.ts'

@@ -1,13 +1,10 @@
-/**
- * A first-in-first-out queue: `enqueue` an element, `dequeue` the oldest one or `peek` at it. A dequeue that returns null found
- * it empty.
- */
+/** A FIFO queue with `enqueue`, `dequeue` and `peek`. A dequeue returns null if the queue is empty. */
 import { primitive } from '../core/model.ts'
 import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
 import { createCollectionModel } from './shared/collection-model.ts'
 import type { CollectionOp } from './shared/collection-op.ts'
 
-/** The elements by place. An empty queue begins at place 0 again, so that there is only one. */
+/** The elements by index. `head` resets to 0 when the queue empties, so that all empty queues are the same state. */
 export interface QueueState {
   readonly maps: CanonicalMaps
   readonly items: CanonicalMap

@@ -1,4 +1,4 @@
-/** The compare-and-set register without compare-and-set. */
+/** A read/write register: `cas-register` without the compare-and-set operation. */
 import { type Model, NotInModel, type Primitive, type Settings } from '../core/model.ts'
 import { configure as casRegister, type RegisterOp } from './cas-register.ts'
 

@@ -1,7 +1,6 @@
 /**
- * A set: `add` an element, `remove` or `delete` one, ask whether it `contains` one, `read` all of them. An add or removal
- * that returns true or false tells whether it changed anything. Each element is an independent object unless
- * whole sets are read.
+ * A set with `add`, `remove` (or `delete`), `contains`, and `read`, which returns all elements. An add or remove may return
+ * true or false to say whether it changed the set. Each element is an independent object unless the whole set is read.
  */
 import {
   type Model,
@@ -18,11 +17,11 @@ import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps
 import { readInitialElements } from './shared/collection-model.ts'
 
 export type SetOp =
-  /** `absent`: it answered that the element was not there before. */
+  /** `absent`: the add reported that the element was not in the set yet. */
   | { readonly f: 'add'; readonly value: Primitive; readonly absent: boolean }
-  /** `present`: it answered that the element was there before. */
+  /** `present`: the remove reported that the element was in the set. */
   | { readonly f: 'remove'; readonly value: Primitive; readonly present: boolean }
-  /** Also an add or a removal that answered that it changed nothing: `by`. */
+  /** Also represents an add or remove that reported no change; `by` names the original operation. */
   | {
       readonly f: 'contains'
       readonly value: Primitive

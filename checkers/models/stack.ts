@@ -1,4 +1,4 @@
-/** A stack: `push` an element, `pop` the newest one or `peek` at it. A pop that returns null found it empty. */
+/** A stack with `push`, `pop` and `peek`. A pop returns null if the stack is empty. */
 import { primitive } from '../core/model.ts'
 import { type CanonicalMap, CanonicalMaps, empty } from './shared/canonical-maps.ts'
 import { createCollectionModel } from './shared/collection-model.ts'

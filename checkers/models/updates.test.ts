@@ -1,4 +1,4 @@
-/** Deletes, peeks, and the values with which updates complete. */
+/** Tests deletes, peeks, and the results that updates may return. */
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
 import type { Model } from '../core/model.ts'
@@ -18,7 +18,7 @@ import register from './register.ts'
 import set from './set.ts'
 import stack from './stack.ts'
 
-/** Operations one after another: `write 1 -> 2` completes with 2, `write 1` with 1. */
+/** Checks a sequential history. `write 1 -> 2` completes with 2; `write 1` completes with 1. */
 const judge = (check: Checker, ...operations: readonly string[]) => {
   const events = operations.flatMap((operation) => {
     const [call, result] = operation.split(' -> ')
@@ -30,7 +30,7 @@ const judge = (check: Checker, ...operations: readonly string[]) => {
   return check(lines(...events), unlimited)
 }
 
-/** Without its columns, the register is read like every other model. */
+/** Without `registers`, the model skips the columnar fast path and is parsed and searched like any other. */
 const { registers: _, ...searchedRegister } = casRegister
 
 describe('a read after a delete finds nothing in a', () => {
@@ -81,7 +81,7 @@ describe('a peek returns the next element and leaves it in a', () => {
     }
   })
 
-  test('queue without an order', () => {
+  test('queue checked by total-queue, which ignores order', () => {
     const around = (peek: string) => judge(totalQueue, 'enqueue 1', peek, 'dequeue -> 1', 'dequeue')
     expect(around('peek -> 1').valid).toBe(true)
     expect(around('peek -> 2')).toMatchObject({ anomalies: [{ type: 'unexpected' }] })
@@ -89,7 +89,7 @@ describe('a peek returns the next element and leaves it in a', () => {
   })
 })
 
-describe('an update that completes with another value is refused:', () => {
+describe('an update that completes with an unexpected value gives an unknown verdict:', () => {
   test.each<readonly [string, Checker, string]>([
     ['write 1', linearizable(casRegister), 'read -> 1'],
     ['write 1', linearizable(searchedRegister), 'read -> 1'],

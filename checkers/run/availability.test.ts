@@ -69,7 +69,7 @@ test('answers and gaps are counted before, during and after the faults', () => {
   })
 })
 
-test('nobody waits, nothing is missed: an idle time before an answer is no gap', () => {
+test('idle time before an answered operation is not part of a gap', () => {
   const idle = at(
     ...([
       [0, 0, 'invoke', 'read'],
@@ -81,7 +81,7 @@ test('nobody waits, nothing is missed: an idle time before an answer is no gap',
   expect(availability(idle, unlimited).stats).toMatchObject({ 'gapMs.before': 30 })
 })
 
-test('faults that overlap are one time, and one that is not healed lasts for ever', () => {
+test('overlapping faults form one window, and an unhealed fault lasts forever', () => {
   const fault = (
     ms: number,
     episode: number,
@@ -115,7 +115,7 @@ test('faults that overlap are one time, and one that is not healed lasts for eve
   ])
 })
 
-/** The definition: between two answers, what spans the times in which somebody waited. */
+/** Reference implementation: between two answers, a gap spans the intervals in which a client was waiting. */
 const longestGap = (history: History): number | undefined => {
   const all = [...history.operations()]
   const isAnswered = ({ outcome, completion }: (typeof all)[number]): boolean =>
@@ -158,7 +158,7 @@ const longestGap = (history: History): number | undefined => {
   return gaps.length === 0 ? undefined : Math.max(...gaps) / 1e6
 }
 
-test('on random histories gaps are those of the definition', () => {
+test('on random histories, the longest gap matches the reference implementation', () => {
   const call = fc.constant({ f: 'read', value: null })
   const histories = interleavings({ call, answer: () => null, most: 16 })
   fc.assert(

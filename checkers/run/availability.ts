@@ -1,12 +1,12 @@
 /**
- * How many operations a system answers, and how long it answers none: before, during and after the faults. An
- * operation is answered if it completed ok, or failed without an error, as a refused compare-and-set does. It
+ * Measures the fraction of operations that were answered, and the longest gap without an answer, before, during and after
+ * the faults. An operation is answered if it completed ok, or failed without an error, as a refused compare-and-set does. It
  * counts for the phase in which it was invoked.
  *
- * A gap is a time without an answer while operations are pending. A time in which none is pending counts only
- * between operations that were not answered. A gap over several phases counts for each with its part.
+ * A gap is a time without an answer while operations are pending. Idle time, with no operation pending, is included only if
+ * it lies between two unanswered operations. A gap that spans several phases is split among them.
  *
- * These are statistics, never a violation. Jepsen's `stats` has the counts, and no gaps. O(n).
+ * These are statistics, never a violation. Jepsen's `stats` reports the counts but not the gaps. O(n).
  */
 import type { Checker, CheckerPlugin, Stats } from '../core/checker.ts'
 import {
@@ -107,7 +107,7 @@ const findLongestGaps = (
   const { type, process, partner, time } = history.columns
   const longestMs: Partial<Record<Phase, number>> = {}
   let window = 0
-  /** Gaps come in order. */
+  /** Records a gap. Must be called in time order. */
   const note = (from: number, to: number): void => {
     while (window < windows.length - 1 && from >= windows[window]!.to) window++
     for (let at = window; at < windows.length && windows[at]!.from < to; at++) {

@@ -1,6 +1,6 @@
 /**
- * Whether a run reached its end, and how much its final reads covered. A history that was cut off may lack exactly the
- * events that show a violation, so it is never valid. O(events).
+ * Checks that a run reached its end, and reports how many keys and nodes its final reads covered. A history that was cut off
+ * may lack exactly the events that show a violation, so it is never valid. O(events).
  */
 import type { Checker } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'

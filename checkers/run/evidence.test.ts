@@ -11,7 +11,7 @@ describe('the completion of a run', () => {
   const judge = (...parts: readonly Events[]) => completion(historyOf(...main, ...parts), unlimited)
   const error = 'refused'
 
-  test('is unknown without its last event', () => {
+  test('is unknown if the run never reached the end phase', () => {
     expect(judge(read(6))).toMatchObject({ valid: 'unknown', code: 'incomplete-run' })
   })
 
@@ -68,7 +68,7 @@ describe('planned faults', () => {
   })
 })
 
-describe('an anomaly and a fault that harms data', () => {
+describe('in a run with a fault that harms data, an anomaly', () => {
   const forced = { planned: { force: true } }
   /** The reads at 1 s and at 9 s have the indexes 0 and 6. */
   const judge = (ops: readonly number[], fault: Events) => {
@@ -98,10 +98,13 @@ test.each<[UnknownCode, string | undefined, unknown]>([
   ['vacuous', undefined, true],
   ['vacuous', 'refused', 'unknown'],
   ['no-final-reads', undefined, 'unknown'],
-])('a script with the code %s and a read with the error %s is valid: %s', (code, error, valid) => {
-  const check = forScript(() => ({ valid: 'unknown', reason: 'why', code }), ['read'])
-  expect(check(historyOf(read(1, error ? { error } : {})), unlimited).valid).toBe(valid)
-})
+])(
+  'for a script with the code %s and the read error %s, the verdict is %s',
+  (code, error, valid) => {
+    const check = forScript(() => ({ valid: 'unknown', reason: 'why', code }), ['read'])
+    expect(check(historyOf(read(1, error ? { error } : {})), unlimited).valid).toBe(valid)
+  },
+)
 
 test('a script whose writes all fail is valid only if a fault can explain that', () => {
   const check = forScript(

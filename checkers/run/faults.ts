@@ -1,4 +1,4 @@
-/** Whether the planned faults took effect. A run says nothing about a fault that did not. */
+/** Checks that the planned faults took effect. If one did not, the run is no evidence that the system tolerates it. */
 import type { Checker } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import {
@@ -15,7 +15,7 @@ export interface PlannedFaults {
   readonly planned: number
   /** Whether one episode is enough, because overlapping faults may prevent each other. */
   readonly isLenient: boolean
-  /** Whether a fault is without effect if the system could notice none of its episodes. */
+  /** If true, a fault counts as ineffective when the system could not have noticed any of its episodes. */
   readonly mustBeNoticed?: boolean
 }
 
@@ -36,8 +36,8 @@ export const faultsTookEffect =
   }
 
 /**
- * The warnings about faults of which the system could notice no episode. Single episodes do not count, because some
- * links are idle by design, such as those between two replicas of one primary.
+ * Returns the warnings for faults whose episodes all went unnoticed. A single unnoticed episode is fine, because some links
+ * are idle by design, such as those between two replicas of one primary.
  */
 const findUnnoticed = (episodes: readonly Episode[], history: History): readonly string[] => {
   const warnings = readUnnoticedEpisodes(history)
@@ -52,7 +52,7 @@ const findUnnoticed = (episodes: readonly Episode[], history: History): readonly
 const tookEffect = ({ installedAt, evidence }: Episode): boolean =>
   installedAt !== undefined && evidence?.held === true && evidence.changesNothing !== true
 
-/** Why the first of the other episodes did not take effect. */
+/** Explains the first planned episode that did not take effect. */
 const explainMissing = (episodes: readonly Episode[], history: History): string => {
   const idle = episodes.find((episode) => !tookEffect(episode))
   if (idle !== undefined) {

@@ -16,8 +16,8 @@ const fault = (ms: number, phase: string, type: 'invoke' | 'ok'): EventInput => 
   value: { phase, episode: 1, evidence: { held: true, summary: '' } },
 })
 
-describe('latencies are told', () => {
-  test('by operation, outcome and time', () => {
+describe('latencies', () => {
+  test('are reported by operation, outcome and fault phase', () => {
     const history = History.from([
       ...operation(0, 5, 'ok'),
       ...operation(10, 7, 'ok'),
@@ -49,7 +49,7 @@ describe('latencies are told', () => {
     })
   })
 
-  test('as unknown where there are no times', () => {
+  test('are unknown if the history has no times', () => {
     expect(latency(lines('0 invoke read', '0 ok read 1'), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: 'latencies need times, and the events have none',

@@ -33,7 +33,7 @@ export const latency: Checker = defineChecker('latency', (history, meter) => {
 
 const outcomes: readonly string[] = ['invoke', 'ok', 'fail', 'info']
 
-/** Latencies in ms by kind of operation, outcome and kind of time. */
+/** Latencies in ms by kind of operation, outcome and fault phase. */
 const collectLatencies = (history: History, meter: Meter): readonly (readonly number[])[] => {
   const { type, process, f, partner, time } = history.columns
   const windows = findFaultWindows(history)
@@ -53,7 +53,7 @@ const collectLatencies = (history: History, meter: Meter): readonly (readonly nu
   return samples
 }
 
-/** Completions of each outcome a second, over the whole history and in its busiest second. */
+/** Completions per second for each outcome: the average over the history, and the peak. */
 const measureRates = (history: History): Stats => {
   const { type, process, time } = history.columns
   const { length } = history

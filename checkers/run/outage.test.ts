@@ -12,7 +12,7 @@ const judge = (check: Checker, ...parts: readonly Events[]) => {
 const outage = (at: number, forS: number) => observed(at, { kind: 'outage', forMs: forS * 1000 })
 const loss = (at: number) => observed(at, { kind: 'outage', forMs: 0, isFinal: true })
 
-test('silence is no violation if the tunnel was silent too', () => {
+test('a lack of answers is not a violation if contact with the containers was lost', () => {
   const check = exceptOutages('liveness', progressWithin({ withinMs: 1000 }))
   const silence = [read(1), ...[2, 4, 6].map((at) => read(at, { error: 'timeout' }))]
   expect(judge(check, ...silence)).toBe(false)
@@ -20,7 +20,7 @@ test('silence is no violation if the tunnel was silent too', () => {
   expect(judge(check, read(1), outage(7, 6))).toBe(true)
 })
 
-test('an exit is no crash if the engine was shutting down', () => {
+test('an exit is not a crash if Docker was shutting down', () => {
   const check = exceptOutages('exits', processes)
   const exit = observed(10, { kind: 'exit', node: 'n1', exitCode: 0 })
   expect(judge(check, read(1), exit, loss(25))).toBe('lost-contact')

@@ -1,6 +1,6 @@
 /**
- * While the controller has no contact with its containers, a correct system looks dead. So anomalies that rest on the
- * absence of answers, or on a deadline, prove nothing in a run with an outage. Wrong answers remain wrong.
+ * While the controller has no contact with its containers, a correct system looks dead. In a run with such an outage,
+ * anomalies that depend on missing answers or on a deadline prove nothing. Wrong answers are still violations.
  */
 import type { Anomaly, Checker } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -15,8 +15,8 @@ type Outage = ObservationOf<'outage'>
 type MayCause = (outage: Outage, anomaly: Anomaly, history: History) => boolean
 
 /**
- * An engine that shuts down stops its containers, and may report their exits this long before contact is lost; ns. Docker
- * gives them 15 s by default.
+ * When Docker shuts down it stops its containers, so their exits may be reported up to this long (ns) before contact is
+ * lost. Its default grace period is 15 s.
  */
 const SHUTDOWN_NS = 20e9
 
@@ -26,7 +26,7 @@ const rules = {
   /** For progress, recovery and latency. */
   liveness: () => true,
   exits: (outage, { time = 0 }) => outage.isFinal === true && time >= beginOf(outage) - SHUTDOWN_NS,
-  /** Final reads wait a limited time for replicas to converge, and an outage takes from that time. */
+  /** Final reads wait a limited time for replicas to converge, and an outage uses up part of that time. */
   'final reads': (outage, anomaly, history) => {
     const finalAt = findPhase(history, 'final')
     return finalAt !== undefined && outage.time > finalAt && !precedes(anomaly, finalAt, history)

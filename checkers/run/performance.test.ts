@@ -32,7 +32,7 @@ test.each([
   [{ latencyMs: { p50: 19, max: 29 } }, ['too-slow', 'too-slow']],
   [{ messagesPerOp: 9.9 }, ['too-many-messages']],
   [{ availability: 0.76 }, ['unavailable']],
-])('goals that the main phase just meets, except for %j', (goals, expected) => {
+])('with goals that are just met, only those tightened by %j are reported', (goals, expected) => {
   const verdict = performanceWithin({ ...met, ...goals })(history, unlimited)
   expect(verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []).toEqual(expected)
 })
@@ -75,6 +75,6 @@ test('a valid run says if it had a lower rate or a higher latency than requested
   expect(judgeOnHost({ meanMs: 118, maxMs: 400 }, {}).notes![0]).toMatch(/too slow.* 118 ms late/)
 })
 
-test('a goal that was not measured is not met', () => {
+test('the verdict is unknown if a goal could not be measured', () => {
   expect(performanceWithin(met)(History.from(operation(0, 1)), unlimited).valid).toBe('unknown')
 })

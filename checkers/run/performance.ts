@@ -1,7 +1,7 @@
 /**
  * Whether a run meets goals for latency, messages per operation and availability, such as those of the Gossip Glomers
- * challenges. Latency and availability are those of the main phase. Messages are counted as in Maelstrom: all of them until the
- * final reads have ended, for all operations until then. A goal that a slow host may have spoiled is unknown. O(n log n).
+ * challenges. Latency and availability are those of the main phase. As in Maelstrom, messages per operation are counted up
+ * to the end of the final reads. If a slow host may explain a missed goal, the verdict is unknown. O(n log n).
  */
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
@@ -16,11 +16,11 @@ import { HostSpeed, type Requested } from './slow-host.ts'
 export interface Goals {
   /** By quantile (`p50`, `p99`, `max`), ms. */
   readonly latencyMs: Readonly<Record<string, number>>
-  /** Between servers. */
+  /** The limit on messages between servers, per operation. */
   readonly messagesPerOp: number | undefined
   /** The share of operations that get an answer, 0 to 1. */
   readonly availability: number | undefined
-  /** Present if schism is the network, and so knows how well the host has kept up. */
+  /** Set only if schism carries the messages itself, and so can tell whether the host kept up. */
   readonly requested?: Requested | undefined
 }
 
@@ -140,7 +140,7 @@ const findUnavailable = (
 const measureMs = ({ columns: { partner, time } }: History, position: number): number =>
   partner[position] === NONE ? 0 : (time[partner[position]!]! - time[position]!) / 1e6
 
-/** The positions of the invocations of clients before a time, ns. */
+/** The positions of the client invocations before the time `end` (ns). */
 const listInvocations = (history: History, end: number): readonly number[] => {
   const { type, process, time } = history.columns
   const positions: number[] = []
@@ -158,7 +158,7 @@ const measureMainPhase = (history: History) => {
     const tookMs = measureMs(history, position)
     busyMs += tookMs
     if (isAnswer(history, position)) latencies.push(tookMs)
-    // The end of an interrupted run has cut operations off.
+    // In an interrupted run, unanswered operations may simply have been cut off, so they do not count.
     else if (end !== undefined) unanswered.push(position)
   }
   const count = latencies.length + unanswered.length

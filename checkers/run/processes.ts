@@ -1,14 +1,14 @@
 /**
  * `crash`: the process of a node ended by itself, and no fault explains that.
  *
- * A correct server may stop on purpose. These exits are notes:
- * - The process met a fault after which servers stop by design, such as a disk error (`Harm`).
+ * A correct server may stop on purpose. The following exits are reported as notes, not as crashes:
+ * - The process hit a fault after which servers stop by design, such as a disk error (`Harm`).
  * - The process started during a fault and gave up before it served, for example because it reached no peer.
  * - The process refused, without a panic, to start on data that a power failure or a disk error may have torn.
  * - The node expects a supervisor to restart it, and it stopped in an orderly way.
  *
- * The run restarts such a node after the last heal. If the new process ends too, no fault explains it any more, unless
- * the node's data was damaged or deleted. The verdict is unknown if something outside the test killed a process.
+ * The run restarts such a node after the last heal. If the new process ends too, no fault explains it any more, unless the
+ * node's data was damaged or deleted. The verdict is unknown if something outside the test killed a process.
  */
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
@@ -25,10 +25,10 @@ import { findTearing, harmsData } from './tolerance.ts'
 
 type Exit = ObservationOf<'exit'>
 
-/** How long after the heal a process may still stop because of a fault that it has met; ns. */
+/** How long after a heal an exit may still be attributed to the fault, in ns. */
 const AFTERMATH_NS = 30e9
 
-/** The signals with which a defect ends a program. */
+/** Signals that indicate a bug in the program. */
 const FATAL_SIGNALS: readonly unknown[] = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE']
 
 export const processes: Checker = (history) => {

@@ -61,7 +61,7 @@ const within = (withinMs: number, history: History): Verdict =>
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
-/** Asked at a time and refused so many ms later. */
+/** An operation that is invoked at `ms` and refused `after` ms later. */
 const refused = (process: number, ms: number, after = 10): readonly EventInput[] => [
   client([ms, process, 'invoke']),
   client([ms + after, process, 'fail', 'refused']),
@@ -78,7 +78,7 @@ describe('no-progress', () => {
     ...[300, 400, 700, 1200].map((ms) => refused(0, ms)),
   )
 
-  test('is a time after the last heal in which all are refused', () => {
+  test('is reported if all operations are refused for too long after the last heal', () => {
     expect(found(within(900, stuck))).toEqual([
       {
         type: 'no-progress',
@@ -91,14 +91,14 @@ describe('no-progress', () => {
     ])
   })
 
-  test('is none in the time that is promised', () => {
+  test('is not reported within the allowed time', () => {
     expect(within(910, stuck)).toMatchObject({
       valid: 'unknown',
       stats: { attempts: 4, answered: 0, longestMs: 910, withinMs: 910 },
     })
   })
 
-  test('ends with an answer, and may come after it', () => {
+  test('is reported for an interval between two answers', () => {
     const hung = at(
       kill(0, 0, 100),
       answered(0, 200),
@@ -109,7 +109,7 @@ describe('no-progress', () => {
     expect(within(1610, hung).valid).toBe(true)
   })
 
-  test('is also what the system says of itself when it never serves again', () => {
+  test('is reported if the readiness check fails for too long', () => {
     const reason = '2 lead, in 3 terms'
     const waited = observed(60_300, { kind: 'unrecovered', afterMs: 60_000, reason })
     const never = at(answered(0, 0), kill(0, 100, 200), waited)
@@ -124,7 +124,7 @@ describe('no-progress', () => {
     ])
   })
 
-  test('is also found on one key and at one node, while the others answer', () => {
+  test('is reported for a single key or node while the others answer', () => {
     const on = (place: object, events: readonly EventInput[]) =>
       events.map((event) => ({ ...event, ...place }))
     for (const [place, other, says] of [
@@ -160,7 +160,7 @@ describe('no-progress', () => {
     expect(found(within(1000, contended(80)))[0]!.summary).toContain('nothing on node n1')
   })
 
-  test('needs no fault at all', () => {
+  test('is reported even in a run without faults', () => {
     const dead = at(
       observed(0, { kind: 'phase', phase: 'main' }),
       ...[0, 1, 2].map((process) => refused(process, 100, 5000)),
@@ -169,8 +169,8 @@ describe('no-progress', () => {
   })
 })
 
-describe('it is not', () => {
-  test('what happens while a fault is in place', () => {
+describe('no-progress is not reported for', () => {
+  test('failures while a fault is in place', () => {
     const during = at(
       kill(0, 0, 5000),
       ...[100, 2000, 3000].map((ms) => refused(0, ms)),
@@ -179,7 +179,7 @@ describe('it is not', () => {
     expect(within(100, during).valid).toBe(true)
   })
 
-  test('what was asked in a fault and hangs after it', () => {
+  test('operations that were invoked during a fault and hang after the heal', () => {
     const hanging = at(
       ...[1, 2, 3].map((process): Row => [100, process, 'invoke']),
       kill(0, 50, 200),
@@ -189,12 +189,12 @@ describe('it is not', () => {
     expect(within(100, hanging).valid).toBe(true)
   })
 
-  test('the bad luck of two operations', () => {
+  test('only two failed operations', () => {
     const two = at(kill(0, 0, 10), refused(0, 100), refused(0, 5000), answered(0, 5200))
     expect(within(100, two).valid).toBe(true)
   })
 
-  test('a time in which nobody asks', () => {
+  test('a period in which no operation is invoked', () => {
     const idle = at(
       kill(0, 0, 10),
       ...[100, 120, 140].map((ms) => refused(0, ms)),
@@ -203,7 +203,7 @@ describe('it is not', () => {
     expect(within(200, idle).valid).toBe(true)
   })
 
-  test('a refused compare-and-set: that is an answer', () => {
+  test('failures without an error, such as a refused compare-and-set', () => {
     const failed = at(
       kill(0, 0, 10),
       ...[100, 2000, 4000].flatMap((ms): Row[] => [
@@ -215,14 +215,14 @@ describe('it is not', () => {
   })
 })
 
-describe('unknown is', () => {
+describe('the verdict is unknown for', () => {
   test('a run whose fault was not healed', () => {
     const verdict = within(100, at(answered(0, 0), kill(3, 100)))
     expect(verdict).toMatchObject({ valid: 'unknown' })
     expect((verdict as { reason: string }).reason).toContain('kill #4 was not healed')
   })
 
-  test('a run in which nobody asked afterwards, unless the system says that it serves', () => {
+  test('a run without operations after the last heal, unless the system reports that it is ready', () => {
     const silent = [answered(0, 0), kill(0, 100, 200)] as const
     expect(within(100, at(...silent)).valid).toBe('unknown')
     const serves = observed(300, { kind: 'recovered', afterMs: 100 })
@@ -235,7 +235,7 @@ describe('unknown is', () => {
   })
 })
 
-/** The definition: between two answers after the heal, from the first who waits to the last who is let down. */
+/** Reference implementation: between two answers after the heal, the time from the first wait to the last unanswered one. */
 const longest = (history: History, calm: number): number => {
   const events = [...history]
   const all = [...history.operations()].map(({ invoke, completion, outcome }) => ({
@@ -250,7 +250,7 @@ const longest = (history: History, calm: number): number => {
     const from = cuts[nth]!
     const there = all.filter((one) => one.from > calm && one.from < to && one.to > from)
     const ended = there.filter((one) => one.to < to && !one.isAnswered)
-    // Since when somebody has been waiting all the time.
+    // The start of the last period in which some operation was always pending.
     const isIdle = (place: number) => !there.some((one) => one.from <= place && one.to > place)
     const places = Array.from({ length: to - from - 1 }, (_, place) => from + 1 + place)
     const busyFrom = places.findLast(isIdle) ?? from
@@ -267,7 +267,7 @@ const longest = (history: History, calm: number): number => {
   return Math.max(0, ...lengths)
 }
 
-test('on random histories the longest time without an answer is that of the definition', () => {
+test('on random histories, the longest time without an answer matches the reference implementation', () => {
   const call = fc.constant({ f: 'write', value: null })
   const histories = interleavings({ call, answer: () => null, most: 30, threads: 5 })
   const drawn = fc.record({
@@ -309,7 +309,7 @@ test('on random histories the longest time without an answer is that of the defi
   expect(departures).toBeGreaterThan(numRuns / 20)
 })
 
-test('its proof is enough: with nothing but the operations named it is still no-progress', () => {
+test('the operations of a no-progress proof are a violation by themselves', () => {
   const call = fc.constant({ f: 'write', value: null })
   const histories = interleavings({ call, answer: () => null, most: 40, threads: 5 })
   fc.assert(

@@ -1,19 +1,19 @@
 /**
- * Whether a system makes progress: after the last fault was healed, it must not leave several clients without
- * any answer for longer than promised. This is liveness with a bound, the only kind that a finite history can
- * refute (Alpern and Schneider, "Defining Liveness", 1985). Nothing is required while a fault is in place.
+ * Checks that the system makes progress: after the last heal, it must not leave several operations unanswered for longer
+ * than `withinMs`. This is bounded liveness, the only kind that a finite history can refute (Alpern and Schneider, "Defining
+ * Liveness", 1985). Nothing is required while a fault is in place.
  *
- * `no-progress`: at least three operations were invoked after the last heal, and none was answered from the
- * moment the first of them was pending until the last of them had ended, or the next answer came. It is also
- * reported if the run waited in vain for the system to report that it serves. An answer is ok, or a failure
- * without an error. The same holds for the operations on each key, and for those at each node: a lock that is never
- * released leaves the rest of the system alive. But if the other operations often fail too, as transactions do that compete for
- * few keys, it takes more failures in a row to rule out bad luck.
+ * `no-progress`: at least three operations were invoked after the last heal, and none was answered from the moment the first
+ * of them was pending until the last of them had ended, or the next answer came. It is also reported if the system's
+ * readiness check kept failing for that long. An answer is an ok completion, or a failure without an error.
+ *
+ * Each key and each node is also checked separately, because a lock that is never released blocks only one key. If other
+ * operations often fail too, as contending transactions do, a longer series of failures is needed to rule out chance.
  *
  * `message-storm`: a simulation was ended because its nodes exchanged messages without end.
  *
- * Unknown if the last fault was not healed, if the history has no times, or if nothing was answered after the
- * last heal and the system did not report that it serves. O(n).
+ * Unknown if the last fault was not healed, if the history has no times, or if nothing was answered after the last heal and
+ * the system did not report that it was ready. O(n).
  */
 import type { Anomaly, Checker, CheckerPlugin, Verdict } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
@@ -26,13 +26,13 @@ import { roundToThousandths } from '../shared/quantiles.ts'
 import { isAnswer } from './availability.ts'
 
 export interface ProgressOptions {
-  /** How long the system may take to go on, ms. */
+  /** The longest allowed time without an answer, in ms. */
   readonly withinMs: number
-  /** Whether each key and each node must answer by itself. Not where clients wait for each other, as for locks. */
+  /** Whether each key and each node must make progress separately. Turn it off if clients wait for each other, as with locks. */
   readonly isEachPartJudged?: boolean
 }
 
-/** As long as a run waits for the system to serve again. */
+/** The default bound, equal to the time that a run waits for recovery. */
 const PATIENCE_MS = 60_000
 /** A single operation may fail by bad luck, so this many must have been tried. */
 export const ATTEMPTS = 3
@@ -40,7 +40,7 @@ export const ATTEMPTS = 3
 export const progressWithin = (options: ProgressOptions): Checker =>
   defineChecker('progress', (history, meter) => checkProgress(history, meter, options))
 
-/** A time without an answer. */
+/** An interval in which no operation was answered. */
 interface Stretch {
   /** When the first operation was pending and the last one had ended, ns. */
   readonly from: number
@@ -75,7 +75,7 @@ const checkProgress = (
     longestMs: roundToThousandths(longest === undefined ? 0 : lengthMs(longest)),
     withinMs,
   }
-  // The whole system comes first: if nothing answers, its keys and nodes say nothing new.
+  // Check the whole system first: if nothing is answered, reports for single keys and nodes add nothing.
   const silent = (isEachPartJudged ? parts : parts.slice(0, 1)).find(
     (part) =>
       part.silence.longest !== undefined &&
@@ -91,12 +91,12 @@ const checkProgress = (
   return makeVerdict([stuck, checkServiceRestored(history, withinMs)], [], stats, unclear)
 }
 
-/** A series of failures that is less likely than this is no accident. */
+/** A series of failures with a lower probability than this is not attributed to chance. */
 const LEAST_CHANCE = 1e-6
 
 /**
- * Whether the silence of a key or a node is likely by chance, at the rate at which operations failed on those keys and nodes that
- * answered meanwhile. O(n).
+ * Whether chance can explain the failures of a key or node, given the failure rate of the other keys and nodes that answered
+ * in the same interval. O(n).
  */
 const isBadLuck = (history: History, { silence, isNeededBy }: Part): boolean => {
   const { type, process, key } = history.columns
@@ -114,7 +114,7 @@ const isBadLuck = (history: History, { silence, isNeededBy }: Part): boolean => 
   return alive.length > 0 && (sum('failed') / sum('all')) ** tried > LEAST_CHANCE
 }
 
-/** The position from which on no fault is in place and clients run. */
+/** The first position after both the last heal and the start of the main phase. */
 const findCalm = (history: History): number => {
   const { time, process } = history.columns
   const healed = Math.max(0, ...readEpisodes(history).map(({ healedAt = 0 }) => healedAt))
@@ -131,18 +131,18 @@ const findCalm = (history: History): number => {
 }
 
 /**
- * Finds the longest time without an answer among some operations. They must be told in the order of the history, from the
- * last heal on.
+ * Finds the longest interval without an answer for a set of operations. Pass it their events in history order, starting at
+ * the last heal.
  */
 class Silence {
   attempts = 0
   answered = 0
-  /** The longest time without an answer that enough operations show. */
+  /** The longest interval in which at least `ATTEMPTS` operations went unanswered. */
   longest: Stretch | undefined
   private pending = 0
-  /** Since when an operation has been pending all the time. */
+  /** The time since which at least one operation has been pending continuously. */
   private busySince = 0
-  // The current stretch: the answer before it, how many operations ended in it without one, since when, and until when.
+  // The current stretch: the position of the preceding answer, the number of failed operations, and its start and end times.
   private after: number
   private failed = 0
   private from: number | undefined
@@ -194,7 +194,7 @@ class Silence {
     const { history, from, after } = this
     if (from === undefined) return
     const last = history.columns.time[Math.min(before, history.length - 1)]!
-    // Operations that began after a time in which nobody asked do not show that the system was silent until then.
+    // Operations invoked after an idle period do not prove that the system was unresponsive during that period.
     const isWaiting = this.pending > 0 && (this.failed === 0 || this.busySince <= this.to)
     const tried = this.failed + (isWaiting ? this.pending - answers : 0)
     if (tried < ATTEMPTS) return
@@ -207,12 +207,12 @@ class Silence {
 interface Part {
   /** Empty for the whole system. */
   readonly name: string
-  /** Whether an operation, by the position of its invocation, needs it. */
+  /** Whether the operation invoked at `start` depends on this part. */
   readonly isNeededBy: (start: number) => boolean
   readonly silence: Silence
 }
 
-/** The silences of the whole system, of each key and of each node, in this order. O(n). */
+/** Tracks unanswered intervals for the whole system (the first part), for each key and for each node. O(n). */
 const listenToParts = (history: History, calm: number, meter: Meter): readonly Part[] => {
   const { type, process, partner, key } = history.columns
   const parts = new Map<string, Part>()
@@ -266,7 +266,7 @@ const formatNoProgress = (
     some.length === 0
       ? []
       : [some.reduce((a, b) => (findEnd(history, b) > findEnd(history, a) ? b : a))]
-  // Those that ended show that the ones which were still pending belong to the same time.
+  // Include the last operation that failed: it shows that the still pending ones belong to the same interval.
   const ended = tried.filter((position) => findEnd(history, position) < stretch.before)
   const shown = [...new Set([tried[0]!, ...lastOf(tried), ...lastOf(ended), ...tried])]
   const next = stretch.before < history.length ? [history.columns.partner[stretch.before]!] : []
@@ -309,7 +309,7 @@ const findLastAnswer = (
   return undefined
 }
 
-/** What happened in a fault counts, too: no fault makes correct nodes send more and more messages. */
+/** A message storm counts even during a fault, because no fault makes correct nodes send messages endlessly. */
 const findStorm = (history: History): Anomaly | undefined => {
   const storm = readObservations(history).find((one) => one.kind === 'storm')
   if (storm?.kind !== 'storm') return undefined

@@ -33,7 +33,7 @@ test('without a probe, only an answer after the last heal shows a recovery', () 
   expect(judge(read(1))).toMatchObject({ code: 'not-recovered' })
 })
 
-describe('a system that is silent at the end', () => {
+describe('a system that does not answer at the end', () => {
   test('makes no progress if it has served before; the proof is its last answer and two failures', () => {
     const failures = [2, 3, 4].map((at) => read(at, { error: 'refused' }))
     expect(judge(read(1), ...failures, episode(5, 6), probe(), host(0.1, 4))).toMatchObject({
@@ -82,7 +82,7 @@ describe('a system that is not ready at the end', () => {
     )
   })
 
-  test('is beyond its claims if a node refuses a torn file', () => {
+  test('is unknown (faults-beyond-tolerance) if a node exits after a fault that tears files', () => {
     const exit = observed(11, { kind: 'exit', node: 'n1', exitCode: 1 })
     const verdict = judge(read(1), episode(2, 3, { harm: 'tears-data' }), exit, unready(500))
     expect(verdict).toMatchObject({ valid: 'unknown', code: 'faults-beyond-tolerance' })

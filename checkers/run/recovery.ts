@@ -1,10 +1,10 @@
 /**
- * Whether the system serves at the end of a run, when all faults are healed. The evidence is the system's own readiness
- * check, and the probe: clients go on with the workload after the final reads until one of their writes is answered,
- * and until every node and every kind of operation that failed last has come back.
+ * Checks that the system is serving at the end of a run, after all faults are healed. The evidence is the system's own
+ * readiness check, and the probe: clients resume the workload after the final reads until one of their writes is answered,
+ * and until every node and every kind of operation whose last attempt failed has succeeded again.
  *
- * `no-progress`: the system answered earlier in the run, and for the whole recovery timeout either it answered no
- * client, or its readiness check failed and some node answered no client.
+ * `no-progress`: the system answered earlier in the run, and for the whole recovery timeout either it answered no client, or
+ * its readiness check failed and some node answered no client.
  *
  * Weaker evidence gives unknown, and so does a failure on a starved host or after a fault that harmed data.
  */
@@ -54,7 +54,7 @@ const notRecovered = (reason: string): Verdict => ({
 const judgeProbe = (history: History, probe: Probe, last: number | undefined): Verdict => {
   const nodes = Object.entries(probe.nodes)
   const attempts = nodes.reduce((sum, [, node]) => sum + node.attempts, 0)
-  // A workload that has only planned calls cannot probe, so the readiness check must do.
+  // A fully scripted workload cannot probe, so the readiness check has to suffice.
   if (attempts === 0 && last !== undefined) return { valid: true }
   const error = probe.error === undefined ? '' : ` (${probe.error})`
   if (nodes.some(([, { answers }]) => answers > 0)) {
@@ -72,7 +72,7 @@ const judgeProbe = (history: History, probe: Probe, last: number | undefined): V
     : notRecovered(failure)
 }
 
-/** What is missing in a system that serves in part. */
+/** Describes the operations or nodes that still fail in a partially recovered system. */
 const describeGap = ({ lacksWrite, silentNodes, failedKinds }: Probe): string | undefined => {
   if (lacksWrite) return 'the system answered reads but no write'
   if (Array.isArray(silentNodes)) return `${silentNodes.join(', ')} answered no client`
@@ -121,7 +121,7 @@ const judgeFailure = (
   return { valid: false, anomalies: [anomaly] }
 }
 
-/** The verdict if a correct system may fail in this run; undefined if it must not. */
+/** Returns an unknown verdict if even a correct system might fail to recover in this run; otherwise undefined. */
 const findExcuse = (history: History, failure: string): Verdict | undefined => {
   const episodes = readEpisodes(history)
   const harmful = episodes.find((episode) => harmsData(episode) || isForced(episode))

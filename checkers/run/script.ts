@@ -1,6 +1,7 @@
 /**
- * A scripted run, such as a finding, asks one question with a few calls. On a correct system the answer may be that
- * those calls fail, so it needs less than a whole workload does. `recovery.ts` still demands that the system serves.
+ * Relaxes checkers for scripted runs, such as the replay of a finding. A script makes only a few calls, and on a correct
+ * system they may all fail, so it needs fewer successful operations than a full workload. `recovery.ts` still requires the
+ * system to be serving.
  */
 import type { Checker } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'

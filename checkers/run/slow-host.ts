@@ -1,12 +1,12 @@
 /**
- * Whether the host was too slow to give a program the requested latency and rate. Such a run cannot blame the program for
- * anything that depends on time. Anomalies that no timing allows, such as a stale read, remain violations.
+ * Detects a host that was too slow to deliver the requested latency and rate. In such a run, the program is not blamed for
+ * results that depend on timing. Anomalies that no delay can explain, such as a stale read, remain violations.
  */
 import type { Verdict } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { findObservations, type Lateness } from '../shared/fault-events.ts'
 
-/** What the user has asked for. */
+/** The load and timing that the user requested. */
 export interface Requested {
   /** Operations per second. */
   readonly rate: number
@@ -22,13 +22,13 @@ const PUNCTUAL: Lateness = { meanMs: 2, maxMs: 50 }
 /** A mean lateness above both of these makes programs retry messages that are not lost. */
 const RETRIES = { ms: 25, shareOfLatency: 0.25 }
 
-/** The hops of an operation, if there is no latency from which to estimate them. */
+/** The assumed number of hops per operation when the configured latency is 0 and gives no estimate. */
 const USUAL_HOPS = 4
 
 /** With messages this late while the nodes settle, they may not have had the time to converge. */
 const UNSETTLED: Lateness = { meanMs: 250, maxMs: 3000 }
 
-/** From this load per core on, processes wait for the processor. */
+/** At or above this load per core, processes have to wait for a CPU. */
 const BUSY_LOAD = 1.5
 
 const exceeds = (late: Lateness | undefined, limit: Lateness): boolean =>
@@ -37,14 +37,17 @@ const exceeds = (late: Lateness | undefined, limit: Lateness): boolean =>
 const describeLateness = ({ meanMs, maxMs }: Lateness): string =>
   `messages were ${meanMs} ms late on average, and up to ${maxMs} ms`
 
-/** How the host did in the main phase of a run. */
+/** The host's performance during the main phase of a run. */
 export class HostSpeed {
   private readonly late: Lateness
   private readonly loadPerCore: number
   /** The share of the requested operations that clients made; 1 if chance explains the difference. */
   private readonly rateShare: number
 
-  /** @param operations how many clients made @param busyMs the sum of their durations */
+  /**
+   * @param operations the number of operations that clients invoked
+   * @param busyMs the sum of their durations
+   */
   constructor(
     history: History,
     private readonly requested: Requested,
@@ -59,7 +62,7 @@ export class HostSpeed {
     this.rateShare = isShort ? operations / planned : 1
   }
 
-  /** Whether the host may have added this much to a latency, ms. A single stall does not move the median. */
+  /** Whether late messages can explain the excess of `foundMs` over `limitMs`. A single stall does not move the median. */
   explainsLatency(quantile: string, foundMs: number, limitMs: number): boolean {
     const { meanMs, maxMs } = this.late
     const { latencyMs } = this.requested
@@ -69,7 +72,7 @@ export class HostSpeed {
     return foundMs - hops * meanMs - (quantile === 'p50' ? 0 : maxMs) <= limitMs
   }
 
-  /** Gossip on a timer costs the same for fewer operations, and so more for each. */
+  /** Periodic gossip sends the same number of messages at any load, so a lower rate raises the count per operation. */
   explainsMessages(found: number, limit: number): boolean {
     return this.causesRetries || (this.limitsRate && found * this.rateShare <= limit)
   }
@@ -84,7 +87,7 @@ export class HostSpeed {
     return exceeds(this.late, { meanMs: timeoutMs / 20, maxMs: timeoutMs / 2 })
   }
 
-  /** What the host has failed to deliver. */
+  /** Describes how the host fell short of the requested latency and rate. */
   describe(): string {
     const { latencyMs } = this.requested
     const load = this.loadPerCore >= BUSY_LOAD ? `, at a load of ${this.loadPerCore} per core` : ''
@@ -92,7 +95,7 @@ export class HostSpeed {
     return `the host was too slow: with a latency of ${latencyMs} ms, ${describeLateness(this.late)}${load}${rate}`
   }
 
-  /** Says so if the run was not the one that the user has asked for. */
+  /** Returns a note if the actual latency or rate differed from the requested one. */
   listNotes(): readonly string[] {
     const isLate = this.late.meanMs >= Math.max(10, this.requested.latencyMs / 10)
     if (isLate || this.limitsRate) return [this.describe()]
@@ -105,7 +108,7 @@ export class HostSpeed {
     return this.late.meanMs >= mostMs
   }
 
-  /** Clients that were idle, or waited for nodes that lacked a processor, were held back by the host. */
+  /** The host is to blame for a low rate if clients were mostly idle, messages were late, or the CPUs were overloaded. */
   private get limitsRate(): boolean {
     if (this.rateShare === 1) return false
     const { concurrency, timeLimitS } = this.requested
@@ -120,7 +123,10 @@ export class HostSpeed {
   }
 }
 
-/** The verdict instead of "the nodes have not converged", if the host did not deliver their messages in the time for it. */
+/**
+ * Returns an unknown verdict to use instead of a divergence if the host delivered messages too late for the nodes to
+ * converge.
+ */
 export const excuseDivergence = (history: History): Verdict | undefined => {
   const [, settling] = findObservations(history, 'messages')
   if (!exceeds(settling?.late, UNSETTLED)) return undefined

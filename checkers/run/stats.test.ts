@@ -36,8 +36,8 @@ test('counts outcomes and latencies by operation', () => {
   })
 })
 
-describe('a run is vacuous when', () => {
-  test('an operation that matters never succeeded', () => {
+describe('a run has too few operations to judge when', () => {
+  test('a required operation never succeeded', () => {
     expect(stats({ needs: ['read', 'write'] })(lines(...ok), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: '0 ok operations of write (0 fail, 1 info), at least 1 needed',
@@ -46,19 +46,19 @@ describe('a run is vacuous when', () => {
     expect(stats({ needs: ['read'] })(lines(...ok), unlimited).valid).toBe(true)
   })
 
-  test('an operation that matters was never invoked', () => {
+  test('a required operation was never invoked', () => {
     expect(stats({ needs: ['cas'] })(lines(...ok), unlimited)).toMatchObject({
       reason: '0 ok operations of cas (none invoked), at least 1 needed',
     })
   })
 
-  test('nothing happened', () => {
+  test('the history is empty', () => {
     expect(stats()(lines(), unlimited)).toMatchObject({
       reason: 'the history has no client operations',
     })
   })
 
-  test('nothing succeeded while faults came and went', () => {
+  test('no operation succeeded in the main phase', () => {
     const late = [phase('main'), phase('recovery'), phase('final'), ...operation, phase('end')]
     expect(stats()(History.from(late), unlimited)).toMatchObject({
       reason: 'no ok operation in the main phase',

@@ -1,5 +1,5 @@
 /**
- * Counts, latencies and rate, and whether the run did enough to mean anything. The verdict is unknown
+ * Reports counts, latencies and rate, and checks that the run has enough operations to judge. The verdict is unknown
  * (`too-few-operations`) if a kind of operation never succeeded. Never a violation.
  */
 import type { Checker, CheckerPlugin, Stats } from '../core/checker.ts'
@@ -8,11 +8,11 @@ import { readObservations } from '../shared/fault-events.ts'
 import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
 
 export interface StatsOptions {
-  /** The `f`s that need ok operations; every `f` that was invoked, unless given. */
+  /** The `f`s that must succeed at least once. Defaults to every `f` that was invoked. */
   readonly needs?: readonly string[]
 }
 
-/** Statistics, and `unknown: vacuous` when the run did less than it needs to mean anything. */
+/** Reports statistics; the verdict is unknown if the run has too few successful operations. */
 export const stats =
   ({ needs }: StatsOptions = {}): Checker =>
   (history) => {
@@ -30,7 +30,7 @@ export const stats =
 interface Counts {
   readonly byF: Map<string, { ok: number; fail: number; info: number; latenciesMs: number[] }>
   ok: number
-  /** ok operations invoked while faults come and go; all of them when the history has no phases. */
+  /** The ok operations invoked in the main phase; all of them if the history has no phases. */
   okInMain: number
 }
 
@@ -61,7 +61,7 @@ const countOperations = (history: History): Counts => {
   return counts
 }
 
-/** From when to when faults come and go, in ns. */
+/** The start and end of the main phase, in which faults are injected, in ns. */
 const findMainPhase = (history: History): readonly [from: number, to: number] => {
   let from = 0
   let to = Number.POSITIVE_INFINITY
@@ -81,7 +81,7 @@ const explainTooFew = ({ byF }: Counts, needs: readonly string[]): string | unde
   return `0 ok operations of ${missing} (${rest}), at least 1 needed`
 }
 
-/** Why a history shows nothing, whatever its checkers say: no operation of a client succeeded. */
+/** If no client operation succeeded, returns that as the reason why the history proves nothing. */
 export const explainNoSuccess = ({ columns, length }: History): string | undefined => {
   const { type, process } = columns
   let invoked = 0

@@ -1,4 +1,4 @@
-/** Faults that exceed what a system claims to survive. What goes wrong after them breaks no promise. */
+/** Handles faults that exceed what a system claims to survive. A failure after such a fault is not a violation. */
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import {
@@ -21,7 +21,7 @@ export const findTearing = (
       harm === 'tears-data' && targets.includes(node) && requestedAt <= time,
   )
 
-/** Faults refuse a plan that exceeds the system's claims, unless it has `"force": true`. */
+/** Whether the plan has `"force": true`. Without it, a fault rejects a plan that exceeds the system's claims. */
 export const isForced = ({ planned }: Pick<Episode, 'planned'>): boolean =>
   (Object(planned) as { readonly force?: unknown }).force === true
 

@@ -68,7 +68,7 @@ const subjects: Readonly<Record<string, readonly [Checker, Omit<Interleaving, 'm
   ],
 }
 
-/** The events of one key as a history of its own, taken out by hand. */
+/** Extracts the events of one key without using `splitByKey`. */
 const alone = (history: History, key: Key): History =>
   History.from(
     [...history].filter((event) => event.key === key).map(({ key: _, ...event }) => event),
@@ -80,7 +80,7 @@ const anomaliesOf = (verdict: Verdict): readonly Anomaly[] =>
 describe.each(Object.entries(subjects))('%s', (_, [check, { call, answer }]) => {
   const keyed = fc.tuple(call, fc.constantFrom(...keys)).map(([drawn, key]) => ({ ...drawn, key }))
 
-  test('judges each key as if it were alone', () => {
+  test('gives the same results as checking each key separately', () => {
     fc.assert(
       fc.property(interleavings({ call: keyed, answer, most: 40 }), (history) => {
         const verdict = check(history, unlimited)
@@ -119,7 +119,7 @@ describe('a history with keys', () => {
   ]
   const read = (key: string, value: string) => [`1 invoke read@${key}`, `1 ok read@${key} ${value}`]
 
-  test('has operations without a key as one more object, if they are of the same kinds', () => {
+  test('treats operations without a key as one more object if they have the same kinds', () => {
     const without = (text: readonly string[]) => text.map((line) => line.replace('@x', ''))
     const both = [...add('x', 1), ...without(add('x', 2)), ...read('x', '[1]')]
     expect(set(lines(...both, ...without(read('x', '[2]'))), unlimited).valid).toBe(true)
@@ -130,7 +130,7 @@ describe('a history with keys', () => {
     })
   })
 
-  test('is refused where some kinds of operations lack the key', () => {
+  test('is rejected if only some kinds of operations have a key', () => {
     const text = [...add('x', 1), ...add('y', 2), '1 invoke read', '1 ok read [1,2]']
     expect(set(lines(...text), unlimited)).toEqual({
       valid: 'unknown',
@@ -140,7 +140,7 @@ describe('a history with keys', () => {
     })
   })
 
-  test('is valid though nobody asked for one of the keys, and unknown if nobody asked for any', () => {
+  test('is valid if one key is never read, and unknown if no key is read', () => {
     const text = [...add('x', 1), ...add('y', 2)]
     expect(set(lines(...text, ...read('x', '[1]')), unlimited)).toMatchObject({
       valid: true,
@@ -152,7 +152,7 @@ describe('a history with keys', () => {
     })
   })
 
-  test('has no quantiles, which cannot be added up over keys', () => {
+  test('reports no quantiles, because they cannot be summed over keys', () => {
     const events = [...add('x', 1), ...read('x', '[1]'), ...add('y', 1), ...read('y', '[1]')]
     const timed = [...lines(...events)].map((event, at) => ({ ...event, time: at * 1e6 }))
     const { stats } = set(History.from(timed), unlimited)
@@ -160,7 +160,7 @@ describe('a history with keys', () => {
     expect(Object.keys(stats!).filter((name) => name.includes('.'))).toEqual([])
   })
 
-  test('keeps what was found before the limits ended the check', () => {
+  test('keeps the violations found before a limit was exceeded', () => {
     const history = lines(...add('x', 1), ...read('x', '[]'), ...add('y', 1), ...read('y', '[1]'))
     const ended = (after: number): Verdict => {
       let polls = 0
@@ -175,7 +175,7 @@ describe('a history with keys', () => {
   })
 })
 
-test('a part has the events of the nemesis in their places, with all indexes, times, nodes and errors', () => {
+test('a subhistory keeps the nemesis events in order, and all indexes, times, nodes and errors', () => {
   const nemesis: EventInput = { process: 'nemesis', type: 'info', f: 'observe', value: 'calm' }
   const events: readonly EventInput[] = [
     nemesis,
@@ -205,7 +205,7 @@ test('a part has the events of the nemesis in their places, with all indexes, ti
   }
 })
 
-test('a hundred thousand keys are judged without going through the history for each', () => {
+test('100,000 keys are checked without scanning the history once per key', () => {
   const events: EventInput[] = []
   for (let key = 0; key < 100_000; key++)
     for (const type of ['invoke', 'ok'] as const)

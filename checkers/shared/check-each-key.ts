@@ -3,12 +3,12 @@ import type { Anomaly, Checker, Limits, Stats, UnknownCode, Verdict } from '../c
 import type { History, Key } from '../core/history/history.ts'
 import { splitByKey } from './split-by-key.ts'
 
-/** How many keys are named for each kind of anomaly, and how many that are unknown. */
+/** The maximum number of keys reported per anomaly type, and for unknown verdicts. */
 const SHOWN = 10
 
 /**
- * The worst verdict of all keys. They share the limits, and violations found before these were exceeded count. Keys that were
- * never read (`vacuous`) make the verdict unknown only if all keys are.
+ * Returns the worst verdict over all keys. The keys share one set of limits; violations found before a limit is hit are
+ * still reported. Keys that were never read (`vacuous`) make the verdict unknown only if every key is vacuous.
  */
 export const checkEachKey = (history: History, limits: Limits, check: Checker): Verdict => {
   const verdicts = new Verdicts()
@@ -44,7 +44,7 @@ class Verdicts {
     }
   }
 
-  /** @param ended why some keys were not judged */
+  /** @param ended why some keys were not checked */
   together(ended?: string): Verdict {
     const { keys, vacuous } = this
     const stats = { keys, ...Object.fromEntries(this.stats), unjudgedKeys: vacuous.length }
@@ -60,7 +60,7 @@ class Verdicts {
     return { valid: 'unknown', reason, stats, ...(code === undefined ? {} : { code }) }
   }
 
-  /** Adds up what counts something; what has a dot in its name (`stableMs.p99`), or is text, describes one key alone. */
+  /** Sums the counters. Strings and dotted names (`stableMs.p99`) describe a single key and are dropped. */
   private count(stats: Stats): void {
     for (const [name, value] of Object.entries(stats))
       if (typeof value === 'number' && !name.includes('.'))

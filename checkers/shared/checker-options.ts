@@ -1,7 +1,4 @@
-/**
- * Options of a checker, as `--option NAME=VALUE` gives them: a checker declares them once, and the command line lists and
- * validates them.
- */
+/** Checker options, set with `--option NAME=VALUE`. A checker declares them once; the command line lists and validates them. */
 
 import type { Checker, Configurable, InitialValues } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -16,7 +13,7 @@ export const findInitialValue = (
   return key !== undefined && Object.hasOwn(initials, key) ? initials[key] : initial
 }
 
-/** Values of options for code that builds a checker itself, and may leave some out. */
+/** Option values for code that constructs a checker directly. Any of them may be omitted. */
 export type Chosen<O extends OptionDeclarations> = Partial<DeclaredValues<O>>
 
 /** Declares options together with the function that makes a checker from their values. */

@@ -1,17 +1,26 @@
-/** Strongly connected components by Tarjan's algorithm (1972), without recursion. */
+/**
+ * Finds strongly connected components with Tarjan's algorithm (1972), using an explicit stack so that long paths cannot
+ * overflow the call stack.
+ *
+ * A depth-first search numbers the nodes and tracks, for each node, the lowest number it can reach among the nodes that have
+ * no component yet. A node that reaches nothing lower than itself is the root of a component. Components are completed in
+ * reverse topological order: with the edges a → b, b → a and b → c, component 0 is {c} and component 1 is {a, b}.
+ *
+ * O(nodes + edges).
+ */
 import { type Digraph, digraph, Edges, isAcyclic } from './graph.ts'
 
 export interface Components {
   /** The component of each node. Edges between components lead from larger numbers to smaller ones. */
   readonly of: Int32Array
   readonly count: number
-  /** All nodes, those of a component next to each other, component by component. */
+  /** All nodes, grouped by component. */
   readonly nodes: Int32Array
-  /** Where each component begins in `nodes`, and behind the last one the number of nodes. */
+  /** The offset of each component in `nodes`, followed by the total number of nodes. */
   readonly start: Int32Array
 }
 
-/** The components along edges of some relations. O(nodes + edges) */
+/** Finds the components, following only edges whose relation is in the bit mask `relations`. O(nodes + edges) */
 export const components = (graph: Digraph, relations: number): Components => {
   const search = new Search(graph, relations)
   for (let node = 0; node < graph.size; node++) search.from(node)
@@ -24,7 +33,7 @@ export const isCyclic = ({ of, count }: Components): boolean => count < of.lengt
 /** A component of more than one node. */
 export interface CyclicComponent {
   readonly nodes: Int32Array
-  /** Its edges; each node has the number of its place in `nodes`. O(edges) */
+  /** Builds the component's subgraph, with nodes renumbered by their index in `nodes`. O(edges) */
   readonly graph: () => Digraph
 }
 
@@ -60,11 +69,11 @@ class Search {
   private readonly start: Int32Array
   private count = 0
   private placed = 0
-  /** The number by which each node was reached, from 1, and the smallest one that it leads back to. */
+  /** Each node's preorder number, starting at 1, and its lowlink. */
   private readonly order: Int32Array
   private readonly low: Int32Array
   private readonly cursor: Int32Array
-  /** The nodes from the root to where the search is, and those whose component is not known. */
+  /** The current search path, and Tarjan's stack of nodes that have no component yet. */
   private readonly path: Int32Array
   private readonly open: Int32Array
   private opened = 0
@@ -121,7 +130,7 @@ class Search {
     this.open[this.opened++] = node
   }
 
-  /** The next node to reach from a node, or -1 when all are. */
+  /** The next unvisited successor of a node, or -1 if there is none. */
   private descend(node: number): number {
     const { order, low, of, cursor, relations } = this
     const { offset, to, relation } = this.graph

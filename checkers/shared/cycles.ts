@@ -1,14 +1,20 @@
-/** Shortest cycles: one of each strongly connected component, by searches in breadth from some of its nodes. */
+/**
+ * Finds one short cycle in each strongly connected component, to serve as a proof.
+ *
+ * A breadth-first search from a node finds the shortest cycle through that node. The search is repeated from up to `STARTS`
+ * evenly spaced nodes, and each one stops at the length of the best cycle so far. For example, the component with the edges
+ * a → b → c → a and c → b yields the cycle b, c. O(STARTS · (nodes + edges)).
+ */
 import { cyclicComponents } from './components.ts'
 import type { Digraph } from './graph.ts'
 
-/** From so many nodes of a component a search begins at most: in larger ones another cycle may be shorter. */
+/** The maximum number of start nodes per component. In a larger component, the cycle found may not be the shortest. */
 const STARTS = 64
 
 /** The nodes of a cycle, the first one not repeated. */
 export type Cycle = readonly number[]
 
-/** A cycle of each of the first `most` components that have one, and how many components have one. */
+/** Returns one cycle from each of the first `most` cyclic components, and the total number of cyclic components. */
 export const cyclesOf = (
   graph: Digraph,
   most: number,
@@ -20,7 +26,7 @@ export const cyclesOf = (
   return { cycles, total: all.length }
 }
 
-/** A shortest cycle through any of some nodes of a strongly connected graph. */
+/** The shortest cycle through any of the sampled start nodes of a strongly connected graph. */
 const shortest = (graph: Digraph): Cycle => {
   const step = Math.max(1, Math.ceil(graph.size / STARTS))
   let best: Cycle | undefined
@@ -32,7 +38,7 @@ const shortest = (graph: Digraph): Cycle => {
   return best!
 }
 
-/** A shortest cycle through a node, where it has fewer nodes than `below`. */
+/** The shortest cycle through `from`, if it has fewer than `below` nodes. */
 const through = ({ offset, to, size }: Digraph, from: number, below: number): Cycle | undefined => {
   const before = new Int32Array(size).fill(-1)
   let reached = [from]

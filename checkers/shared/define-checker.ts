@@ -1,4 +1,4 @@
-/** How most checkers are defined, and how they put what they found into one verdict. */
+/** Helpers to define a checker and to combine its results into one verdict. */
 import type { Anomaly, Checker, Stats, UnknownCode, Verdict } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { NotInModel } from '../core/model.ts'
@@ -7,7 +7,7 @@ import { abbreviateList } from './format.ts'
 import { Meter, runWithinLimits } from './limits.ts'
 import { hasKeys } from './split-by-key.ts'
 
-/** A checker that judges each key separately where operations have keys; otherwise as `defineChecker`. */
+/** Like `defineChecker`, but checks each key separately if the operations have keys. */
 export const definePerKeyChecker = (name: string, check: Check): Checker => {
   const whole = defineChecker(name, check)
   return (history, limits) =>
@@ -28,10 +28,10 @@ export const defineChecker =
 
 type Check = (history: History, meter: Meter) => Verdict
 
-/** Why a checker cannot decide: a sentence, with a code if there is advice for this kind of reason. */
+/** The reason for an unknown verdict. Reasons for which schism has advice also carry a code. */
 export type Doubt = string | { readonly code: UnknownCode; readonly reason: string }
 
-/** Some nodes or keys lack a final read. */
+/** The reason for an unknown verdict if the named nodes or keys have no final read. */
 export const notReadInTheEnd = (names: readonly string[]): Doubt | undefined =>
   names.length === 0
     ? undefined
@@ -39,7 +39,7 @@ export const notReadInTheEnd = (names: readonly string[]): Doubt | undefined =>
 
 /**
  * Any anomaly is a violation; otherwise any reason makes the verdict unknown.
- * @param vacuous why nothing in the history could have been a violation; undefined where something could
+ * @param vacuous why nothing in the history could have been a violation; undefined otherwise
  */
 export const makeVerdict = (
   anomalies: readonly (Anomaly | undefined)[],
@@ -66,7 +66,7 @@ export const readList = ({ columns, fs }: History, completion: number): readonly
   throw new NotInModel(`the ${fs[f[start]!]} ${index[start]} completed without a list of elements`)
 }
 
-/** An operation whose `f` the checker does not know. */
+/** The error for an operation whose `f` the checker does not know. */
 export const unexpectedOperation = (
   history: History,
   position: number,

@@ -3,11 +3,11 @@ import { expect, test } from 'vitest'
 import { compareNumbers, parseExactNumber } from './exact-numbers.ts'
 
 const whole = fc.oneof(fc.bigInt(), fc.integer({ min: -20, max: 20 }).map(BigInt))
-/** A number as histories hold it: as text where a double does not hold it, and elsewhere as a number or a text. */
+/** A number as histories record it: a string if a double cannot represent it, otherwise either a number or a string. */
 const written = (number: bigint, asText: boolean): unknown =>
   asText || !Number.isSafeInteger(Number(number)) ? String(number) : Number(number)
 
-test('whole numbers have their order, however they are written', () => {
+test('integers compare numerically, whether they are numbers or strings', () => {
   fc.assert(
     fc.property(whole, whole, fc.boolean(), fc.boolean(), (a, b, first, second) => {
       const [one, other] = [written(a, first), written(b, second)]
@@ -18,7 +18,7 @@ test('whole numbers have their order, however they are written', () => {
   )
 })
 
-test('decimals have their order as well, and texts that of their characters', () => {
+test('decimals compare numerically, and other strings lexicographically', () => {
   const ordered = ['-1e3', '-0.5', '0.0000000009', '0.000000001', 1e-7, '0.5', 1, '1.5', '2e1']
   ordered.forEach((one, at) => {
     ordered.forEach((other, place) => {

@@ -1,12 +1,12 @@
 /**
- * Exact order of numbers that a double cannot hold. They are recorded as strings of digits, which must be
- * compared as numbers.
+ * Compares numbers that a double cannot represent exactly. Histories record them as digit strings, which must be compared
+ * numerically.
  */
 
-/** A whole number beyond 2^53 is a bigint, so that equal numbers are one value. */
+/** Only integers outside the safe range are bigints, so equal numbers always compare equal with `===`. */
 export type Exact = number | bigint
 
-/** The number that a value is, or the whole number that a text is; undefined where it is none. */
+/** Parses a number or an integer string without losing precision; undefined for anything else. */
 export const parseExactNumber = (value: unknown): Exact | undefined => {
   const isWhole = typeof value === 'string' ? /^-?\d+$/.test(value) : Number.isInteger(value)
   if (!isWhole) return typeof value === 'number' ? value : undefined
@@ -14,8 +14,8 @@ export const parseExactNumber = (value: unknown): Exact | undefined => {
 }
 
 /**
- * Which of two numbers is larger, decimals of any length included, or which text comes later: negative, 0 or positive. A number and
- * a text that is none have no order.
+ * Compares numbers and decimal strings of any length numerically, and other strings lexicographically. Returns a negative
+ * number, 0 or a positive number. A number and a non-numeric string compare as equal.
  */
 export const compareNumbers = (a: unknown, b: unknown): number => {
   if (typeof a === 'number' && typeof b === 'number') return a - b
@@ -31,7 +31,7 @@ const compare = (a: unknown, b: unknown): number =>
 
 interface Digits {
   readonly digits: bigint
-  /** How many of them stand behind the point. */
+  /** The number of digits after the decimal point. */
   readonly places: number
 }
 

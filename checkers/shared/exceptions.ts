@@ -1,12 +1,12 @@
 /**
- * Recognizes the exceptions of Python, Node and Ruby in a log. Python and Node print several lines for one, and only
- * the lines around its name tell whether anything caught it.
+ * Recognizes Python, Node and Ruby exceptions in a log. Python and Node print several lines per exception, and only the
+ * surrounding lines show whether it was caught.
  */
 
 export interface LoggedException {
   /** The line that names it: `OSError: [Errno 28] No space left on device`. */
   readonly text: string
-  /** Whether it ended a thread or the process. A plain traceback of Python may also come from a handler. */
+  /** Whether it ended a thread or the process. A plain Python traceback may have been logged by a handler. */
   readonly isUncaught: boolean
 }
 
@@ -14,11 +14,11 @@ const PYTHON_EXCEPTION = /^(?:[\w.]+\.)?[A-Z]\w*[a-z]\w*(?:: .*)?$|^[\w.]+\.(?:e
 const NODE_ERROR = /^(?:Uncaught )?\[?\w*(?:Error|Exception)\b/
 const RUBY_EXCEPTION = /^\S+\.rb:\d+:in .* \([A-Z][\w:]*\)$/
 
-/** Reads the lines of one log in their order. */
+/** A stateful parser for one log. Pass it the lines in order. */
 export class ExceptionReader {
   private isInTraceback = false
   private isInThread = false
-  /** Node marks the place of an uncaught error with a caret, then prints the error, and its own version last. */
+  /** For an uncaught error, Node prints a caret under the source line, then the error, and finally its own version. */
   private followsCaret = false
   private nodeError: string | undefined
 

@@ -12,19 +12,19 @@ export type Json =
   | readonly Json[]
   | { readonly [k: string]: Json }
 
-/** What was read from the tested system or its kernel, and whether it shows the fault (or its healing). */
+/** An observation of the system under test or its kernel, and whether it confirms that the fault (or its heal) took effect. */
 export interface Evidence {
   readonly held: boolean
   /** One line a person can read: "6 of 6 cut links dropped a probe; 6 of 6 open links passed it". */
   readonly summary: string
   readonly details?: Json
-  /** The fault is in place as planned, but that makes no difference: a partition that cuts no link, for example. */
+  /** The fault is in place as planned, but has no effect: a partition that cuts no link, for example. */
   readonly changesNothing?: true
 }
 
 /**
- * What a fault may do to a correct system, so that an exit of a process is no crash.
- * - `may-end-targets`: a process of its targets that meets the fault may stop, as many do after a disk error.
+ * The harm that a fault may do even to a correct system. A process exit that it explains is not reported as a crash.
+ * - `may-end-targets`: a process on a target node may stop when it hits the fault, as many do after a disk error.
  * - `may-end-any-node`: the same for all nodes, because the fault is relative: clocks differ, or members change.
  * - `tears-data`: as `may-end-targets`; and a server may later refuse to start on a torn file, as Redis does.
  * - `damages-data`, `deletes-data`: its targets may refuse to run for the rest of the run.
@@ -49,19 +49,19 @@ export interface Exit {
   readonly logLine?: string
   /** Its log has a panic, a failed assertion or an uncaught exception. */
   readonly hasFatalError?: true
-  /** This kind of node has no way to stop on purpose: a simulated program, or one for Maelstrom. */
+  /** This kind of node (a simulated or Maelstrom program) never exits on purpose. */
   readonly isNeverIntended?: true
   /** In production a supervisor restarts the node, so it may exit in order to be restarted. */
   readonly isSupervised?: true
   readonly killedBy?: 'lack-of-memory' | 'outsider'
 }
 
-/** After the final reads, clients went on with the workload to see whether the system serves. */
+/** The result of the probe: after the final reads, clients resume the workload to test whether the system is serving. */
 export interface Probe {
   readonly kind: 'probe'
-  /** By the node of the clients. */
+  /** Counts, keyed by the node that the clients connect to. */
   readonly nodes: Readonly<Record<string, { readonly attempts: number; readonly answers: number }>>
-  /** The run has writes, but the probe got no answer to one. */
+  /** The workload has writes, but no write in the probe was answered. */
   readonly lacksWrite: boolean
   /** Nodes at which operations timed out until the end. */
   readonly silentNodes?: readonly string[]
@@ -111,7 +111,7 @@ export type FaultRecord =
       readonly observeMs: number
       readonly evidence: Evidence
     }
-  /** type `info`: it never began, and why. */
+  /** type `info`: the episode was never injected; `reason` says why. */
   | {
       readonly phase: 'skipped'
       readonly episode: number
@@ -121,20 +121,20 @@ export type FaultRecord =
 
 /** `value` of a nemesis `info` event with `f: 'observe'`. */
 export type Observation =
-  /** The nodes that now say they lead, after a change. */
+  /** Recorded on a change: the nodes that now report themselves as leader. */
   | { readonly kind: 'primaries'; readonly primaries: readonly string[] }
   /** A node that was seen to lead in a term, for `election-safety`. */
   | { readonly kind: 'leader'; readonly term: string | number; readonly leader: string }
-  /** How far nodes' clocks are ahead of the host's, in ms, sampled while clock faults may come. */
+  /** How far nodes' clocks are ahead of the host's, in ms, sampled in runs that may inject clock faults. */
   | { readonly kind: 'clock'; readonly offsets: Readonly<Record<string, number>> }
   | { readonly kind: 'phase'; readonly phase: 'main' | 'recovery' | 'final' | 'end' }
   /** The main phase ends before its time limit, because a check of the history so far found this anomaly. */
   | { readonly kind: 'stopped'; readonly anomaly: string }
   /** The whole cluster serves again after the last heal. */
   | { readonly kind: 'recovered'; readonly afterMs: number }
-  /** It did not say so in the time that the run waited for it, and why. */
+  /** The cluster did not report that it was ready before the wait timed out. */
   | { readonly kind: 'unrecovered'; readonly afterMs: number; readonly reason: string }
-  /** In a simulation: the nodes exchanged messages without end, so that time stood still. */
+  /** In a simulation: the nodes exchanged messages endlessly, so simulated time stopped advancing. */
   | { readonly kind: 'storm'; readonly events: number; readonly withinMs: number }
   /**
    * How many messages were sent so far, and how many errors of each kind the services answered. A run records it after the main
@@ -153,7 +153,7 @@ export type Observation =
     }
   | Exit
   | Probe
-  /** The operation with this `index` got an answer that no client wrote, or one of the wrong form. */
+  /** The operation with this `index` got an answer that is malformed or contains a value that no client wrote. */
   | {
       readonly kind: 'malformed-answer'
       readonly operation: number
@@ -165,9 +165,9 @@ export type Observation =
   | { readonly kind: 'protocol-error'; readonly node: string; readonly message: string }
   /** The system did not recover, and the log of a node that still runs has this error. */
   | { readonly kind: 'logged-error'; readonly node: string; readonly logLine: string }
-  /** While the system failed to recover, schism's timers were late for this share of the time, at this load. */
+  /** The host's health while the system failed to recover: the fraction of time that schism's timers were late, and the load. */
   | { readonly kind: 'host'; readonly lateShare: number; readonly loadPerCore: number }
-  /** The controller had no contact with its containers for this time until now. If it is final, the run ends. */
+  /** The controller could not reach its containers for the last `forMs`. If `isFinal` is set, the run ends. */
   | { readonly kind: 'outage'; readonly forMs: number; readonly isFinal?: true }
   | {
       readonly kind: 'warning'
@@ -246,7 +246,7 @@ export const readEpisodes = (history: History): readonly Episode[] => {
   return [...byNumber.values()]
 }
 
-/** An episode that never began: what it waited for did not come. */
+/** An episode that was never injected, because its trigger did not occur. */
 export interface SkippedEpisode {
   readonly episode: number
   readonly fault: string

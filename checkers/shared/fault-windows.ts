@@ -9,14 +9,14 @@ import { readEpisodes } from './fault-events.ts'
 export type Phase = 'before' | 'during' | 'after'
 export const phases: readonly Phase[] = ['before', 'during', 'after']
 
-/** A stretch of time of one kind, in ns; the last one has no end. */
+/** A time interval within one phase, in ns. The last window is open-ended. */
 export interface FaultWindow {
   readonly phase: Phase
   readonly from: number
   readonly to: number
 }
 
-/** All stretches in order, without gaps between them, from 0 on. O(events + episodes log episodes) */
+/** Consecutive windows that cover the run from time 0. O(events + episodes log episodes) */
 export const findFaultWindows = (history: History): readonly FaultWindow[] => {
   const faults = readEpisodes(history)
     .map(({ requestedAt, healedAt }) => ({
@@ -45,7 +45,7 @@ export const findFaultWindows = (history: History): readonly FaultWindow[] => {
   return windows
 }
 
-/** Number of the window that a time in ns is in; `from` is where to begin to look: times must not decrease. */
+/** The index of the window that contains `time` (ns). The scan starts at index `from`, so callers must ask in time order. */
 export const findWindowAt = (
   windows: readonly FaultWindow[],
   time: number,

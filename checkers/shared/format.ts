@@ -1,4 +1,4 @@
-/** How summaries and anomalies write counts, lists and elements. */
+/** Formats counts, lists and elements for summaries and anomalies. */
 
 import type { Anomaly } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -11,13 +11,13 @@ export const pluralize = (number: number, noun: string): string =>
 /** A time or a duration in ns, as `1.250 s`. */
 export const formatTime = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`
 
-/** The first and the last few of many things. */
+/** Joins names; a long list is shortened to its first five and last two. */
 export const abbreviateList = (names: readonly string[]): string =>
   names.length <= 8
     ? names.join(', ')
     : `${names.slice(0, 5).join(', ')}, … ${names.slice(-2).join(', ')}`
 
-/** The first thousand values as an anomaly's `elements`: numbers and texts as they are, others as JSON. */
+/** The first thousand values as an anomaly's `elements`: numbers and strings as they are, others as JSON. */
 export const toElements = (values: readonly Primitive[]): readonly (string | number)[] =>
   values
     .slice(0, 1000)
@@ -29,7 +29,7 @@ export const toElements = (values: readonly Primitive[]): readonly (string | num
 
 /**
  * An anomaly that is proven by the operations invoked at these positions.
- * @param elements those concerned, where it is about elements
+ * @param elements the affected elements, if the anomaly is about elements
  */
 export const makeAnomaly = (
   { columns: { index } }: History,

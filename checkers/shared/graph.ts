@@ -1,7 +1,7 @@
-/** Directed graphs in typed arrays: lists of edges while they are found, then the successors of each node side by side. */
+/** Directed graphs in typed arrays. `Edges` collects an edge list, and `digraph` converts it to compressed sparse rows. */
 import { doubled } from '../core/history/typed-arrays.ts'
 
-/** Edges in any order; a relation is a bit, so that a set of them is a number. */
+/** An unordered edge list. Each relation is one bit, so a set of relations is a bit mask. */
 export class Edges {
   length = 0
   from = new Int32Array(1024)
@@ -17,7 +17,7 @@ export class Edges {
     return this.from.length * 9
   }
 
-  /** Amortised O(1); an edge of a node to itself is left out. */
+  /** Amortised O(1); self-loops are dropped. */
   add(from: number, to: number, relation: number): void {
     if (from === to) return
     if (this.length === this.from.length) {
@@ -30,7 +30,7 @@ export class Edges {
     this.relation[this.length++] = relation
   }
 
-  /** Adds a node, which may stand for many others. */
+  /** Adds an auxiliary node, which may stand for many others, and returns its number. */
   node(): number {
     return this.nodes++
   }
@@ -38,7 +38,7 @@ export class Edges {
 
 export interface Digraph {
   readonly size: number
-  /** The edges of a node are those from `offset[node]` to below `offset[node + 1]`. */
+  /** A node's outgoing edges are the range [offset[node], offset[node + 1]). */
   readonly offset: Int32Array
   readonly to: Int32Array
   readonly relation: Uint8Array
@@ -61,7 +61,10 @@ export const digraph = (edges: Edges): Digraph => {
   return { size: nodes, offset, to, relation }
 }
 
-/** Whether a graph has no cycle: all nodes can be taken away one after another, none before those that lead to it (Kahn 1962). */
+/**
+ * Kahn's algorithm (1962): a graph is acyclic if repeatedly removing nodes without incoming edges empties it. O(nodes +
+ * edges)
+ */
 export const isAcyclic = ({ size, offset, to }: Digraph): boolean => {
   const waits = new Int32Array(size)
   for (let edge = 0; edge < to.length; edge++) waits[to[edge]!]!++

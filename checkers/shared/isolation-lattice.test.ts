@@ -8,7 +8,7 @@ import {
   weakerThan,
 } from './isolation-lattice.ts'
 
-/** As Elle's tests have it, where its anomalies are meant. */
+/** For anomalies that Elle also has, the expected levels follow Elle's tests. */
 const weakest: readonly (readonly [types: readonly string[], not: readonly string[]])[] = [
   [[], []],
   [['G0'], ['read-uncommitted']],
@@ -52,7 +52,7 @@ describe('the weakest levels that anomalies rule out', () => {
   })
 })
 
-test('every level is kept or broken, and what is stronger than a broken one is broken', () => {
+test('every level is satisfied or violated, and violating a level violates all stronger ones', () => {
   const types = [...new Set(weakest.flatMap(([some]) => some))]
   fc.assert(
     fc.property(fc.subarray(types), (some) => {
@@ -73,7 +73,7 @@ test('the strongest level implies all others, and all imply the weakest', () => 
   for (const level of isolationLevels) expect(weakerThan(level)).toContain('read-uncommitted')
 })
 
-test('a level that is neither proven nor broken is undecided', () => {
+test('a level that is neither proven nor violated is undecided', () => {
   const isProven = (level: string): boolean => weakerThan('causal').has(level)
   expect(standing(['G2-item', 'G-single-item-realtime'], isProven)).toMatchObject({
     strongest: ['causal'],
@@ -81,7 +81,7 @@ test('a level that is neither proven nor broken is undecided', () => {
   })
 })
 
-test('levels have the names of Adya, too', () => {
+test('a level can be looked up by its own name or its Adya name', () => {
   expect(levelNamed('PL-2.99')).toBe('repeatable-read')
   expect(levelNamed('serializable')).toBe('serializable')
   expect(levelNamed('constructor')).toBeUndefined()

@@ -1,7 +1,7 @@
 /**
- * The lattice of isolation levels: which level implies which, which anomalies each one forbids, which anomalies
- * are special cases of others. After Adya 1999, Adya, Liskov and O'Neil 2000, Berenson et al. 1995, Bailis et al.
- * 2013, Cerone, Bernardi and Gotsman 2015, Daudjee and Salem 2004 and 2006, as Elle has put them together.
+ * The lattice of isolation levels: which level implies which, which anomalies each one forbids, which anomalies are special
+ * cases of others. Based on Adya 1999, Adya, Liskov and O'Neil 2000, Berenson et al. 1995, Bailis et al. 2013, Cerone,
+ * Bernardi and Gotsman 2015, Daudjee and Salem 2004 and 2006, as combined in Elle.
  */
 
 /** Every level, from weak to strong, with the next weaker ones. */
@@ -37,7 +37,7 @@ const implied: Readonly<Record<string, readonly string[]>> = {
     'strong-session-read-committed',
   ],
   'strong-session-read-atomic': ['read-atomic', 'strong-session-monotonic-atomic-view'],
-  // What a process did counts as seen by what it does next (Bouajjani et al. 2017, Biswas and Enea 2019).
+  // A transaction sees the earlier transactions of its process (Bouajjani et al. 2017, Biswas and Enea 2019).
   causal: ['causal-cerone', 'strong-session-read-atomic'],
   'strong-session-snapshot-isolation': ['snapshot-isolation', 'causal'],
   'strong-session-serializable': ['serializable', 'strong-session-snapshot-isolation'],
@@ -71,9 +71,10 @@ const synonyms: Readonly<Record<string, string>> = {
 }
 
 /**
- * What each level forbids beyond what weaker ones forbid. Reads that show only that no order of the versions explains
- * them break Adya's levels as well: in each order one of their readers missed what it had seen, a cycle of its
- * anti-dependency and of what it read (G-single-item; G-monotonic where what it had seen was read before).
+ * The anomalies that each level forbids in addition to those of weaker levels. Anomalies that show only that no version
+ * order explains the reads violate Adya's levels too: under every version order, some reader missed a write of a transaction
+ * that it had seen. That is a cycle of one anti-dependency and read dependencies (G-single-item, or G-monotonic if the
+ * reader saw the transaction first).
  */
 const forbidden: Readonly<Record<string, readonly string[]>> = {
   'read-uncommitted': ['G0', 'duplicate-elements', 'cyclic-versions'],
@@ -111,7 +112,10 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
   'strict-serializable': ['G2-realtime'],
 }
 
-/** Of which other anomalies each one is a special case, whatever the orders of processes and time. */
+/**
+ * Maps each cycle anomaly to the more general ones that it is a case of. This also holds for the process and realtime
+ * variants.
+ */
 const special: Readonly<Record<string, readonly string[]>> = {
   G0: ['G1c'],
   G1c: ['G1'],
@@ -158,7 +162,7 @@ const general: Readonly<Record<string, readonly string[]>> = (() => {
 /** All levels, from weak to strong. */
 export const isolationLevels: readonly string[] = Object.keys(implied)
 
-/** The level of a name, or undefined. */
+/** Resolves a level's name or synonym; undefined if it is unknown. */
 export const levelNamed = (name: string): string | undefined => {
   const level = Object.hasOwn(synonyms, name) ? synonyms[name]! : name
   return Object.hasOwn(implied, level) ? level : undefined
@@ -173,17 +177,17 @@ const closure = (
   return found
 }
 
-/** A level with all that it implies. */
+/** A level and all the levels that it implies. */
 export const weakerThan = (level: string): ReadonlySet<string> => weakerLevels.get(level)!
 
 const weakerLevels = new Map(
   isolationLevels.map((level) => [level, closure([level], (one) => implied[one]!)]),
 )
 
-/** Whether a level is broken where there is an anomaly of a type. */
+/** Whether an anomaly of this type violates the level. */
 export const forbids = (level: string, type: string): boolean => impossible([type]).has(level)
 
-/** The levels that cannot hold where there are anomalies of some types. */
+/** The levels that anomalies of these types rule out. */
 export const impossible = (types: Iterable<string>): ReadonlySet<string> => {
   const all = closure([...types], (one) => (Object.hasOwn(general, one) ? general[one]! : []))
   const breaks = (level: string): boolean => forbidden[level]?.some((one) => all.has(one)) ?? false
@@ -193,7 +197,7 @@ export const impossible = (types: Iterable<string>): ReadonlySet<string> => {
   )
 }
 
-/** Levels whose own phenomenon (Adya 1999) no checker searches for. They hold where a stronger level does. */
+/** Levels whose own phenomenon (Adya 1999) no checker searches for. They count as satisfied if a stronger level is. */
 export const unsearched: ReadonlyMap<string, string> = new Map([
   ['monotonic-view', 'G-monotonic'],
   ['monotonic-snapshot-read', 'G-MSR'],
@@ -201,7 +205,7 @@ export const unsearched: ReadonlyMap<string, string> = new Map([
   ['update-serializable', 'G-update'],
 ])
 
-/** Where a history stands among the levels. */
+/** The levels that a history satisfies and violates. */
 export interface Standing {
   /** The weakest levels that do not hold. */
   readonly not: readonly string[]
@@ -215,7 +219,7 @@ export interface Standing {
 
 /**
  * @param types the anomalies that were found
- * @param isProven whether a level holds unless one of these breaks it
+ * @param isProven whether the search was complete for a level, so that it holds unless one of `types` violates it
  */
 export const standing = (
   types: Iterable<string>,

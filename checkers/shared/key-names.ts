@@ -1,6 +1,7 @@
 /**
- * Names for keys of any type, as objects name their fields by strings. Equal keys have equal names whatever the
- * order of their parts, and different keys have different names: the number 1 is named `1`, the string `"1"`.
+ * Encodes keys of any type as strings, so that they can be object fields. Equal keys get equal names regardless of field
+ * order, and different keys get different names: the number 1 becomes `1`, and the string "1" becomes `"1"`, with the
+ * quotes.
  */
 import type { Key } from '../core/history/history.ts'
 import { canonical } from '../core/model.ts'
@@ -8,14 +9,14 @@ import { canonical } from '../core/model.ts'
 interface Names<N extends Key> {
   /** The name of a key. O(key) */
   readonly of: (key: unknown) => N
-  /** The key that has a name. */
+  /** The inverse of `of`. */
   readonly back: (name: N) => unknown
 }
 
-/** What may begin a text that is a JSON value. */
+/** Matches strings that might parse as JSON. */
 const JSON_VALUE = /^(?:[-\d["{]|(?:true|false|null)$)/
 
-/** @param isName which keys other than texts are their own names */
+/** @param isName selects the non-string keys that are used as names unchanged */
 const naming = <N extends Key>(isName: (key: unknown) => boolean): Names<N> => {
   const of = (key: unknown): N =>
     (isName(key) || (typeof key === 'string' && back(key as N) === key) ? key : canonical(key)) as N
@@ -31,11 +32,14 @@ const naming = <N extends Key>(isName: (key: unknown) => boolean): Names<N> => {
   return { of, back }
 }
 
-/** Names of the fields of an object, which are texts. */
+/** Names for object fields, which must be strings. */
 export const fieldNames = naming<string>(() => false)
 
-/** Names of the keys of a history, where numbers are numbers. */
+/** Names for the keys of a history. Numeric keys stay numbers. */
 export const keyNames = naming<Key>((key) => typeof key === 'number')
 
-/** The fields that an object may hold a key in: a text that reads as a number has its own name, but not in JSON, which names all by texts. */
+/**
+ * The field names under which an object may store a key. Plain JSON does not distinguish 1 from "1", so `String(key)` counts
+ * too.
+ */
 export const fieldsOf = (key: unknown): readonly string[] => [fieldNames.of(key), String(key)]

@@ -1,4 +1,4 @@
-/** The rules that jobs and sagas share: work exists only if it was started, is never forgotten, and ends. */
+/** The rules shared by jobs and sagas: work exists only if a client started it, is never lost, and eventually finishes. */
 import type { Call } from '../core/history/history.ts'
 import { GRACE_MS, type KeyHistory, type Step } from './rules.ts'
 

@@ -13,7 +13,7 @@ export const checkLimits = (limits: Limits, bytes: number): void => {
   if (reason !== undefined) throw new OutOfLimits(reason)
 }
 
-/** The result of `work`, or of `otherwise` where the limits end it. */
+/** Runs `work`; if it exceeds the limits, returns the result of `otherwise` instead. */
 export const unlessOutOfLimits = <T>(work: () => T, otherwise: () => T): T => {
   try {
     return work()
@@ -24,7 +24,8 @@ export const unlessOutOfLimits = <T>(work: () => T, otherwise: () => T): T => {
 }
 
 /**
- * Looks for violations. The limits end the check only if none is known by then: a search for more must not lose the first.
+ * Runs a search for violations. If it exceeds the limits after finding one, the error is swallowed so that the violation is
+ * still reported.
  * @throws OutOfLimits
  */
 export const keepingViolations = (search: () => void, isViolated: () => boolean): void => {
@@ -35,37 +36,40 @@ export const keepingViolations = (search: () => void, isViolated: () => boolean)
   }
 }
 
-/** Steps between two looks at the limits: well under 10 ms of the work that a step is. */
+/** The number of steps between limit checks; they take well under 10 ms. */
 const STEPS = 1 << 14
 
-/** Polls the limits now and then. */
+/** Tracks a check's memory use and polls the limits periodically. */
 export class Meter {
   private steps = 0
 
   constructor(
     private readonly limits: Limits,
-    /** What the check's own tables hold. */
+    /** The bytes allocated by the check's own tables. */
     public bytes = 0,
   ) {}
 
-  /** Adds (or with a negative number takes away) bytes that are held. @throws OutOfLimits */
+  /** Accounts for allocated bytes (negative for freed ones) and checks the limits. @throws OutOfLimits */
   hold(bytes: number): void {
     this.bytes += bytes
     this.poll()
   }
 
-  /** To be called in every step of about a hundred nanoseconds. @throws OutOfLimits */
+  /** Call once per iteration of a loop whose body takes about 100 ns. @throws OutOfLimits */
   step(): void {
     if (++this.steps % STEPS === 0) this.poll()
   }
 
-  /** To be called between phases, and where a step is long. @throws OutOfLimits */
+  /** Call between phases, and in loops with slow iterations. @throws OutOfLimits */
   poll(): void {
     checkLimits(this.limits, this.bytes)
   }
 }
 
-/** Runs a check. @param reader the model or checker that may not know an operation of the history */
+/**
+ * Runs a check, and turns OutOfLimits and NotInModel into an unknown verdict.
+ * @param reader the model or checker to name if an operation cannot be read
+ */
 export const runWithinLimits = (reader: string, judgment: () => Verdict): Verdict => {
   try {
     return judgment()

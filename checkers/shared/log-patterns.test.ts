@@ -40,7 +40,7 @@ const telling: Record<string, readonly string[]> = {
   sanitizer: ['==1==ERROR: AddressSanitizer: heap-use-after-free on address 0x1'],
 }
 
-describe('a line of a broken program is found', () => {
+describe('a log line that indicates a bug is reported', () => {
   for (const [type, some] of Object.entries(telling))
     test.each(some)(`${type}: %s`, (text) => {
       expect(find('ready', text)).toEqual([
@@ -49,7 +49,7 @@ describe('a line of a broken program is found', () => {
     })
 })
 
-test('lines of healthy programs are not', () => {
+test('log lines of healthy programs are not reported', () => {
   const found = find(
     '{"level":"info","msg":"raft.node: 1 elected leader 1 at term 2"}',
     '{"level":"warn","msg":"apply request took too long"}',
@@ -61,14 +61,14 @@ test('lines of healthy programs are not', () => {
   expect(found).toEqual([])
 })
 
-test('of many lines the first is shown, and a long one is cut', () => {
+test('only the first matching line is quoted, and a long line is truncated', () => {
   const long = `panic: ${'x'.repeat(300)}`
   expect(find(...Array.from({ length: 25 }, () => long))).toEqual([
     `panic: 25 lines in the logs; first n1, db.log:1: ${long.slice(0, 199)}…`,
   ])
 })
 
-test('the limits end the search', () => {
+test('the search returns nothing if a limit is exceeded', () => {
   const endless = lines(...Array.from({ length: 5000 }, () => 'panic: x'))
   expect(findLogPatterns(endless, { exceeded: () => 'beyond the time limit' })).toEqual([])
 })
@@ -109,23 +109,23 @@ describe('exceptions', () => {
       ['Exception in thread "raft" java.io.IOException: no log', '\tat Raft.run'],
       'Exception in thread "raft" java.io.IOException: no log',
     ],
-  ])('an uncaught one in %s is preferred to the last line', (_, output, logLine) => {
+  ])('an uncaught exception in %s is preferred to the last line', (_, output, logLine) => {
     expect(findLoggedError(output, true)).toEqual({ logLine, isFatal: true })
   })
 
-  test('without one, a process that has ended is explained by its last line', () => {
+  test('without an uncaught exception, an exited process is explained by its last line', () => {
     const output = [...traceback('KeyError: 1'), ...Array(5).fill('serving'), 'lease lost', '']
     expect(findLoggedError(output, true)).toEqual({ logLine: 'lease lost', isFatal: false })
   })
 
-  test('a process that runs is explained by a dead thread, and never by a client that left', () => {
+  test('for a running process, a dead thread is reported but a client disconnect is not', () => {
     expect(findLoggedError([...clientLeft, ...deadThread, ...clientLeft], false)?.logLine).toBe(
       noSpace,
     )
     expect(findLoggedError([...clientLeft, 'serving'], false)).toBeUndefined()
   })
 
-  test('only an uncaught one becomes a note', () => {
+  test('only an uncaught exception becomes a note', () => {
     expect(find(...clientLeft, ...deadThread)).toEqual([
       `uncaught-exception: 1 line in the logs; first n1, db.log:10: ${noSpace}`,
     ])

@@ -1,6 +1,6 @@
 /**
  * Finds lines in the logs of nodes that no healthy program prints: panics, uncaught exceptions, data races, failed
- * assertions, lack of memory. Like Jepsen's `log-file-pattern`, with a list of patterns instead of one.
+ * assertions, out-of-memory errors. Like Jepsen's `log-file-pattern`, with a list of patterns instead of one.
  */
 import type { Limits } from '../core/checker.ts'
 import { ExceptionReader } from './exceptions.ts'
@@ -17,7 +17,7 @@ export interface LogLine {
 
 const UNCAUGHT = 'uncaught-exception'
 
-/** The first pattern that a line matches names it, so the more specific ones come first. */
+/** The first matching pattern wins, so the more specific ones come first. */
 const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] = [
   { name: 'data-race', pattern: /WARNING: (DATA RACE|ThreadSanitizer: data race)/ },
   {
@@ -58,7 +58,7 @@ const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] =
   { name: UNCAUGHT, pattern: /^Exception in thread ".*" \S/ },
 ]
 
-/** A program may go on after it has logged these. */
+/** A program may keep running after it logs these. */
 const SURVIVABLE = ['data-race', 'corruption']
 
 const LONGEST_QUOTE = 200
@@ -69,7 +69,7 @@ const quote = (text: string): string =>
 const matchPattern = (text: string): string | undefined =>
   patterns.find(({ pattern }) => pattern.test(text))?.name
 
-/** One note for each kind of line, with the first of them; none where the limits end the search. O(lines × patterns) */
+/** Returns one note per matched pattern, quoting its first line; nothing if the limits are exceeded. O(lines × patterns) */
 export const findLogPatterns = (lines: Iterable<LogLine>, limits: Limits): readonly string[] => {
   const found = new Map<string, { readonly first: LogLine; count: number }>()
   const readers = new Map<string, ExceptionReader>()
@@ -101,13 +101,13 @@ export interface LoggedError {
 /** Every server logs these when clients time out. */
 const CLIENT_LEFT = /^(BrokenPipeError|ConnectionResetError|ConnectionAbortedError)\b/
 
-/** An exception of Python's main thread has no mark, but it is followed by at most so many lines. */
+/** Python does not mark an uncaught exception in the main thread. It counts as fatal if at most this many lines follow it. */
 const LAST_WORDS = 3
 
 /**
- * Finds the first fatal error in the output of one process; failing that, its last other error. What follows a fatal
- * error is usually a consequence or a stack dump. O(lines × patterns)
- * @param hasEnded whether the process has ended; then its last line is better than nothing
+ * Finds the first fatal error in the output of one process; failing that, its last other error. What follows a fatal error
+ * is usually a consequence or a stack dump. O(lines × patterns)
+ * @param hasEnded whether the process has ended; if so, its last line is the fallback
  */
 export const findLoggedError = (
   output: readonly string[],
@@ -128,7 +128,7 @@ export const findLoggedError = (
     const name = matchPattern(line)
     if (name === undefined) continue
     if (SURVIVABLE.includes(name)) other = line
-    // Redis prints a banner first, and Rust the place; the message follows.
+    // Redis prints a banner first and Rust a source location; the message is on the next line.
     else
       fatal.push(
         /ASSERTION FAILED|BUG REPORT START|panicked at .*:$/.test(line)

@@ -1,13 +1,19 @@
-/** Reduces operations that violate a model together to a smallest set of them that still does. */
+/** Minimizes a set of operations that violates a model. */
 
 import { type History, HistoryBuilder, NONE } from '../core/history/history.ts'
 import { unlessOutOfLimits } from './limits.ts'
 
 /**
- * Takes items out as long as the rest violates: blocks of halving size first, then single items until none can go.
- * The result is larger where `violates` throws OutOfLimits. With k needed items of n this asks O(k log n) times.
- * @param without what stays of `kept` when some of it goes: other items may have to go as well, because without their
- *   cause they would violate by themselves
+ * Shrinks `items` to a subset that still violates the model and from which no single item can be removed.
+ *
+ * In the style of delta debugging (Zeller and Hildebrandt 2002), it tries to remove blocks of half the items, then of a
+ * quarter, and so on, and finally single items until nothing changes. If only items 2 and 7 of 1…8 are needed, neither half
+ * can go; the pairs (3, 4) and (5, 6) can, and then 1 and 8.
+ *
+ * If k of n items are needed, this takes O(k log n) calls of `violates`. If `violates` throws OutOfLimits, the smallest
+ * subset found so far is returned.
+ * @param without removes `dropped` from `kept`. It may also remove dependent items, such as the reads of a dropped write,
+ * which would otherwise form a new violation.
  */
 export const minimize = <T>(
   items: readonly T[],

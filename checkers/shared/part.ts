@@ -1,7 +1,7 @@
 /**
- * Reads a history through a model and splits it into parts, one for each independent object. Intervals are
- * positions of events, not clock readings, so events with equal times keep the order of the file. Operations
- * that the model does not read, and indeterminate operations that change no state, are left out.
+ * Reads a history through a model and splits it into parts, one for each independent object. Intervals are positions of
+ * events, not clock readings, so events with equal times keep the order of the file. Operations that the model ignores, and
+ * indeterminate operations that change no state, are left out.
  */
 import { FAIL, type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { numberFor } from '../core/maps.ts'
@@ -18,7 +18,7 @@ export const splitIntoParts = <S, O>(history: History, model: Model<S, O>): read
   return splitByGroup(whole, group).map((part, at) => ({ ...part, key: keys[at] }))
 }
 
-/** All operations of a history as one part, with the number of the key of each. @throws NotInModel */
+/** All operations of a history as one part, with each operation's key number. @throws NotInModel */
 export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   const { type, partner, key } = history.columns
   const ops: O[] = []
@@ -26,7 +26,7 @@ export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   const [start, end, returns, group] = [column(), column(), column(), column()]
   let returned = 0
   const numbers = new Map<Key | undefined, number>()
-  // By position of a completion: 1 + the number of its operation, if that counts.
+  // By completion position: 1 + the operation's number, or 0 if it is left out.
   const completed = new Int32Array(history.length)
   for (let position = 0; position < history.length; position++) {
     if (type[position] !== INVOKE) {
@@ -120,7 +120,7 @@ export const restrictPart = <O>(part: Part<O>, keep: readonly number[]): Part<O>
   )
 }
 
-/** @param returns those of `numbers` that have an end, by their places there */
+/** @param returns the completed operations, as indices into `numbers` */
 const selectOperations = <O>(
   { key, ops, start, end }: Part<O>,
   numbers: readonly number[],
@@ -136,7 +136,7 @@ const selectOperations = <O>(
   }
 }
 
-/** The parts of the operations that have the same group, without those of one group. O(n). */
+/** Splits a part into one part per group, omitting the group `without`. O(n). */
 export const splitByGroup = <O>(
   part: Part<O>,
   group: Int32Array,
@@ -167,7 +167,7 @@ export interface OperationClasses<O> {
   /** One operation of each class. */
   readonly ops: readonly O[]
   readonly pure: Uint8Array
-  /** Whether each class forgets the state, in a model of growing states. */
+  /** For models whose state grows: 1 if the class's operation overwrites the state instead of extending it. */
   readonly forgetful: Uint8Array | undefined
 }
 

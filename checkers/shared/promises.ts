@@ -41,8 +41,8 @@ export const consistencyModels = [
 export type ConsistencyModel = (typeof consistencyModels)[number]
 
 /**
- * The next weaker promises, apart from those of the lattice. An operation on one object is a transaction, so two pairs
- * of promises imply each other: they are the same promise in the words of two fields.
+ * The next weaker promises, in addition to the edges of the isolation lattice. An operation on one object is a transaction,
+ * so two pairs imply each other: linearizable and strict-serializable, and sequential and strong-session-serializable.
  */
 const weaker: { readonly [Model in ConsistencyModel]?: readonly ConsistencyModel[] } = {
   linearizable: ['strict-serializable', 'ordered-sequential'],
@@ -104,7 +104,7 @@ export const atLeast = (promise: ConsistencyModel): readonly ConsistencyModel[] 
 export const findIsolationLevel = (promise: string): IsolationLevel | undefined =>
   isolationLevels.find((level) => implies(promise, level))
 
-/** The promises that forbid an anomaly of transactions, such as `G2-item`. */
+/** The promises that forbid a transactional anomaly, such as `G2-item`. */
 export const forbidding = (anomaly: string): readonly ConsistencyModel[] => {
   const broken = impossible([anomaly])
   const levels = isolationLevels.filter((level) => broken.has(level))

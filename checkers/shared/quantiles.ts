@@ -1,4 +1,4 @@
-/** Quantiles of measured numbers by nearest rank: each is a value that was really measured. */
+/** Nearest-rank quantiles: every result is one of the measured values. */
 import type { Stats } from '../core/checker.ts'
 
 /** `NAME.p50`, `NAME.p99` and `NAME.max`, rounded to a thousandth; nothing for no values. */
@@ -9,9 +9,8 @@ export const summarizeQuantiles = (name: string, values: readonly number[]): Sta
   return { [`${name}.p50`]: at(0.5), [`${name}.p99`]: at(0.99), [`${name}.max`]: at(1) }
 }
 
-/** The value of which a share of `q` (0 to 1) is not larger. @param sorted at least one */
+/** The `q`-quantile, for `q` from 0 to 1. @param sorted ascending and not empty */
 export const findQuantile = (sorted: Float64Array, q: number): number =>
   sorted[Math.max(0, Math.ceil(q * sorted.length) - 1)]!
 
-/** To a thousandth. */
 export const roundToThousandths = (value: number): number => Math.round(value * 1000) / 1000

@@ -1,7 +1,7 @@
 /**
- * When a history is at rest: every fault is healed and no update is pending or invoked any more. Reads invoked
- * from then on are final. No finite history refutes "eventually", so checkers decide whether a replica had
- * converged by its last read.
+ * Finds the point at which a history becomes quiescent: every fault is healed, and no update is pending or still to come.
+ * Reads invoked after that point are final reads. No finite history can refute "eventually", so checkers ask instead whether
+ * each replica had converged by its last read.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
@@ -12,14 +12,14 @@ export interface Read {
   /** Position of its invocation and of its completion. */
   readonly start: number
   readonly end: number
-  /** Number of the key, or the one after all of them for operations without one. */
+  /** The key's number; `keys.length` for operations without a key. */
   readonly key: number
 }
 
-/** The reads of a key at one replica that no other one of them certainly follows. */
+/** The last reads of a key at one replica: those that no other read there follows in real time. */
 export interface ReplicaReads {
   readonly name: string
-  /** Numbers of the reads, the one invoked last at the end. */
+  /** Indices of the reads, in invocation order. */
   readonly last: readonly number[]
 }
 
@@ -44,27 +44,27 @@ export const findLastFault = ({ columns: { process, value }, length }: History):
   return NONE
 }
 
-/** Everything about faults, and the phases of a run before its end. */
+/** Whether a nemesis event delays quiescence: any fault event, the recovery, or the start of a phase other than `end`. */
 const disturbsRest = (value: unknown): boolean => {
   if (typeof value !== 'object' || value === null || !('kind' in value)) return true
   const { kind, phase } = value as { readonly kind: string; readonly phase?: string }
   return kind === 'recovered' || (kind === 'phase' && phase !== 'end')
 }
 
-/** The reason why the history never comes to rest, if a fault was not healed. */
+/** The reason why the history never becomes quiescent, if a fault was not healed. */
 export const explainUnrest = (history: History): string | undefined => {
   const open = readEpisodes(history).find(({ healedAt }) => healedAt === undefined)
   return open === undefined ? undefined : `the fault ${nameEpisode(open)} was not healed`
 }
 
 /**
- * Whether this is the history of a run that was cut off before its final reads were over. A write that is missing
- * from it may only be late. Histories of other tools have no phases, and count as whole.
+ * Whether this is the history of a run that was cut off before its final reads were over. A write that is missing from it
+ * may only be late. Histories of other tools have no phases, and count as complete.
  */
 export const isCutOff = (history: History): boolean =>
   (findObservations(history, 'phase').at(-1)?.phase ?? 'end') !== 'end'
 
-/** Added to a history that is still being written. With it, the history is cut off and has no final reads. */
+/** An event to append to a history that is still being written, so that checkers treat it as cut off. */
 export const GROWING = {
   type: 'info',
   process: 'nemesis',
@@ -87,8 +87,8 @@ export const findNodeName = (history: History, start: number): string | undefine
 }
 
 /**
- * The replicas at which each key was read in the end, with their last reads. Where the history names no nodes,
- * every process stands for a replica. O(reads), and the sites of a key by name.
+ * By key: the replicas that have a final read, sorted by name, with their last reads. If the history names no nodes, each
+ * process counts as a replica.
  */
 export const findFinalReads = (
   history: History,

@@ -18,7 +18,7 @@ import { explainUnrest, findLastFault } from './quiescence.ts'
 export interface Step<Value = unknown> {
   readonly f: string
   readonly process: number
-  /** That of the completion if it is ok, otherwise that of the invocation. */
+  /** The completion's value if the operation is ok, otherwise the invocation's. */
   readonly value: Value
   readonly outcome: 'ok' | 'fail' | 'info'
   /** Positions in the history. An operation of unknown outcome never ends. */
@@ -26,7 +26,7 @@ export interface Step<Value = unknown> {
   readonly end: number
 }
 
-/** The values that the calls with this `f` have. */
+/** The value type of calls with this `f`. */
 export type ValueOf<C extends Call, F> = NonNullable<(C & { readonly f: F })['value']>
 
 export interface KeyHistory<C extends Call> {
@@ -34,17 +34,17 @@ export interface KeyHistory<C extends Call> {
   readonly reads: readonly Step<ValueOf<C, 'read'>>[]
   readonly updates: readonly Step<ValueOf<C, Exclude<C['f'], 'read'>>>[]
   readonly meter: Meter
-  /** Whether `a` had completed, at least so many ms, before `b` was invoked. */
+  /** Whether `a` completed before `b` was invoked, by at least `byMs`. */
   precedes(a: Step, b: Step, byMs?: number): boolean
-  /** Whether a read was invoked at least so long after an operation had completed and the last fault was healed. */
+  /** Whether `read` was invoked at least `graceMs` after both the completion of `since` and the last heal. */
   isOverdue(since: Step, read: Step, graceMs: number): boolean
   /** "the read of process 3 at 1.204 s" */
   name(step: Step): string
-  /** Reports an anomaly. The first of each type becomes its proof. */
+  /** Reports an anomaly. Only the first of each type is kept. */
   report(type: string, summary: string, ...proof: readonly (Step | undefined)[]): void
 }
 
-/** What the value of each `f` must be: in words, and as a test. */
+/** For each `f`: a description of the expected value, and a predicate that validates it. */
 type Shapes<C extends Call> = Readonly<Record<C['f'], readonly [string, (value: never) => boolean]>>
 
 /** @param judge returns why the key is undecided, if it is */
@@ -112,5 +112,5 @@ const readSteps = (history: History, shapes: Shapes<Call>, meter: Meter) => {
   return byKey
 }
 
-/** How long work may go on after the last fault, unless the user says otherwise; ms. */
+/** The default time that work may continue after the last fault, in ms. */
 export const GRACE_MS = 5000

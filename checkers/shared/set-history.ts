@@ -20,7 +20,7 @@ export interface SetHistory {
 
 /**
  * O(operations + length of the reads).
- * @param kinds the updates that there are: `add`, `remove`
+ * @param kinds the allowed update operations, such as `add`, `remove`
  * @throws NotInModel
  */
 export const readSetHistory = (
@@ -29,7 +29,7 @@ export const readSetHistory = (
   meter: Meter,
 ): SetHistory => {
   const { type, process, f, key, partner, value } = history.columns
-  // After an add that answers false, the element is there too.
+  // An add that returns false found the element already present, so it counts as acknowledged.
   requireAcknowledgements(history, kinds, (name, result) => name === 'add' && result === false)
   const keys = history.keys.length
   const elements = new Versions(keys + 1, null, history.length, history.columns.value.span)

@@ -24,7 +24,7 @@ export const bucketSort = (bucketOf: Int32Array, count: number): Buckets => {
   return { offset, items }
 }
 
-/** The indices of values in ascending order of these. */
+/** The indices of `values`, sorted by ascending value. Ties keep their order. */
 export const sortedIndices = (values: ArrayLike<number>): Int32Array =>
   Int32Array.from({ length: values.length }, (_, at) => at).sort(
     (a, b) => values[a]! - values[b]! || a - b,
@@ -38,8 +38,8 @@ export const indicesWhere = (length: number, holds: (index: number) => boolean):
 }
 
 /**
- * The first number of low … high-1 for which a condition holds, or `high` where there is none. The condition must hold
- * for all numbers after the first one as well. O(log(high - low)).
+ * The first number in [low, high) for which a condition holds, or `high` if there is none. The condition must be monotonic:
+ * once true, it stays true. O(log(high - low)).
  */
 export const binarySearch = (
   low: number,

@@ -1,16 +1,16 @@
 /**
- * Splits a history by key (Jepsen's `independent`). Operations without a key concern one more object if they are
- * of the same kinds as those with a key; otherwise the history is refused.
+ * Splits a history by key, like Jepsen's `independent`. Operations without a key are treated as one more object if they have
+ * the same `f`s as the keyed operations; otherwise the history is rejected.
  */
 import { type History, INVOKE, type Key, NEMESIS, NONE } from '../core/history/history.ts'
 import { NotInModel } from '../core/model.ts'
 
-/** What happened to one key, and the events of the nemesis. */
+/** The subhistory of one key, including all nemesis events. */
 export interface KeyHistory {
   /** Undefined for the operations without a key. */
   readonly key: Key | undefined
   readonly history: History
-  /** By position in `history`: the position in the whole one. */
+  /** By position in `history`: the position in the full history. */
   readonly positions: Int32Array
 }
 
@@ -19,8 +19,8 @@ export const hasKeys = ({ keys, columns: { key, process } }: History): boolean =
   keys.length > 0 && key.some((one, position) => one !== NONE && process[position] !== NEMESIS)
 
 /**
- * The parts of a history, each made when it is asked for. O(events + keys · events of the nemesis).
- * @throws NotInModel where operations lack a key and nobody can tell what they concern
+ * Yields each key's subhistory lazily. O(events + keys · nemesis events).
+ * @throws NotInModel if some operations have no key and it is unclear which object they apply to
  */
 export function* splitByKey(history: History): Generator<KeyHistory, void> {
   const groups = groupsOf(history)
@@ -36,8 +36,8 @@ export function* splitByKey(history: History): Generator<KeyHistory, void> {
 }
 
 /**
- * By position: the number of the operation's key, the one behind all of them for an operation without, NONE for the nemesis.
- * A key that only the completion tells is the operation's as well.
+ * By position: the operation's key number, `keys.length` if it has no key, or NONE for the nemesis. A key that appears only
+ * on the completion applies to the whole operation.
  */
 const groupsOf = ({ keys, length, columns }: History): Int32Array => {
   const { type, process, partner, key } = columns
@@ -69,7 +69,7 @@ const refuseStrays = ({ keys, fs, columns: { f, index } }: History, groups: Int3
   )
 }
 
-/** The clients' events by group and in order, and where each stands in its part, between the events of the nemesis. */
+/** Sorts client events by group, and computes each one's position in its subhistory, counting the nemesis events. */
 const sorted = ({ keys, length }: History, groups: Int32Array) => {
   const ends = new Int32Array(keys.length + 1)
   for (const group of groups) if (group !== NONE) ends[group]!++
@@ -88,7 +88,7 @@ const sorted = ({ keys, length }: History, groups: Int32Array) => {
   return { ends, order, places, nemesis }
 }
 
-/** Two ascending lists as one. */
+/** Merges two ascending lists. */
 const merged = (own: Int32Array, others: readonly number[]): Int32Array => {
   const all = new Int32Array(own.length + others.length)
   for (let place = 0, at = 0, other = 0; place < all.length; place++)

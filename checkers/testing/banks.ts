@@ -1,4 +1,4 @@
-/** For tests: histories of a bank that does everything right, in which one balance of a read may then be changed. */
+/** Generates histories of a correct bank for tests. `falsified` then corrupts one balance in one read. */
 import fc from 'fast-check'
 import type { EventInput } from '../core/history/history.ts'
 import { play } from './interleavings.ts'
@@ -32,7 +32,7 @@ const call: fc.Arbitrary<Call> = fc.oneof(
   fc.constant({ f: 'read' as const, value: null }),
 )
 
-/** A bank for each key. Every operation takes effect at its invocation or its completion, or has an unknown outcome or fails. */
+/** Each key is a separate bank. An operation takes effect at its invocation or its completion; some fail or are indeterminate. */
 export const banks: fc.Arbitrary<readonly EventInput[]> = fc
   .array(
     fc.record({
@@ -73,7 +73,7 @@ const perform = (state: Map<string, number>, { f, value }: Call): unknown => {
   return value
 }
 
-/** The events with another balance of `b` in one of the reads of a key. */
+/** Adds `by` to the balance of account `b` in the `nth` successful read of `key`. */
 export const falsified = (
   events: readonly EventInput[],
   { key, nth, by }: { readonly key: string; readonly nth: number; readonly by: number },

@@ -1,10 +1,10 @@
-/** For tests: the definitions of unique ids, counter bounds, queues and locks carried out literally. */
+/** Brute-force test oracles for unique IDs, counter bounds, queues and locks, written straight from their definitions. */
 import type { History, Operation } from '../core/history/history.ts'
 
 const operations = (history: History): readonly Operation[] => [...history.operations()]
 const isOk = ({ outcome }: Operation): boolean => outcome === 'ok'
 
-/** The ids that two operations were given. */
+/** The IDs that were returned more than once. */
 export const idsGivenTwice = (history: History): readonly unknown[] => {
   const ids = operations(history)
     .filter(isOk)
@@ -12,7 +12,10 @@ export const idsGivenTwice = (history: History): readonly unknown[] => {
   return [...new Set(ids.filter((id, at) => ids.indexOf(id) !== at))]
 }
 
-/** How many reads no choice of the adds that may count explains as to their bounds. */
+/**
+ * Counts the counter reads that lie below or above every possible sum. A sum includes each add that was acknowledged before
+ * the read began, and any subset of the concurrent and indeterminate adds.
+ */
 export const readsOutOfBounds = (
   history: History,
   initial = 0,
@@ -42,7 +45,10 @@ export const readsOutOfBounds = (
   return { tooLow, tooHigh }
 }
 
-/** The fewest, over every way to match what came out with what was put in, that stay unmatched. */
+/**
+ * Tries every way to match dequeues (`outs`) with enqueues (`puts`), and returns the lowest cost. `weigh` computes the cost
+ * from the operations that are left unmatched.
+ */
 const unmatched = (
   puts: readonly Operation[],
   outs: readonly Operation[],
@@ -70,7 +76,7 @@ export interface QueueFates {
   readonly duplicated: readonly unknown[]
 }
 
-/** What became of the elements of a queue; dequeues without a value, and drains, find it empty. */
+/** Classifies the elements of a queue. A drain, a failed dequeue and a dequeue of null all show that the queue was empty. */
 export const queueFates = (history: History): QueueFates => {
   const all = operations(history)
   const enqueues = all.filter(({ invoke, outcome }) => invoke.f === 'enqueue' && outcome !== 'fail')
@@ -124,7 +130,7 @@ export const queueFates = (history: History): QueueFates => {
   return { lost: Math.max(0, lost - takers), waiting, unexpected, duplicated }
 }
 
-/** Whether two processes hold a lock at some event; leases in ms. */
+/** Whether two processes ever hold the same lock at once. A lease starts when the acquire is invoked. */
 export const heldByTwo = (history: History, leaseMs = Number.POSITIVE_INFINITY): boolean => {
   const all = operations(history)
   return [...history].some((event) =>
@@ -151,7 +157,7 @@ export const heldByTwo = (history: History, leaseMs = Number.POSITIVE_INFINITY):
   )
 }
 
-/** Whether two acquires were given tokens in the wrong order, or one that was used up. */
+/** Whether fencing tokens went backwards in real time, or a token was reused by another process or after its release. */
 export const fencedInDisorder = (history: History): boolean => {
   type Token = number | string | null
   const tokenOf = ({ completion }: Operation): bigint | null => {

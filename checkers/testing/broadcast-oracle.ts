@@ -1,4 +1,4 @@
-/** For tests: the definitions of broadcast (Hadzilacos and Toueg 1994) carried out literally, to compare the checker with. */
+/** A brute-force test oracle for the broadcast checker, written straight from the definitions (Hadzilacos and Toueg 1994). */
 import type { History, Operation } from '../core/history/history.ts'
 import type { BroadcastPromise } from '../data-types/broadcast/index.ts'
 
@@ -6,7 +6,7 @@ const begin = ({ invoke }: Operation): number => invoke.index
 const end = ({ completion }: Operation): number => completion!.index
 const messageOf = ({ invoke }: Operation): number => invoke.value as number
 
-/** The types of all violations of a history without keys and times, in which messages are numbers and all operations complete. */
+/** Returns the types of all violations. Assumes no keys or times, numeric messages, and that every operation completes. */
 export const broadcastViolations = (
   history: History,
   promise: BroadcastPromise,
@@ -81,7 +81,10 @@ export const broadcastViolations = (
   return found
 }
 
-/** What the last reads of each node show, after the last broadcast had begun and every ok one ended. */
+/**
+ * Finds lost messages and disagreements in the last reads of each node. A read counts only if it began after every broadcast
+ * was invoked and every successful broadcast had completed.
+ */
 const agreement = (
   all: readonly Operation[],
   sent: readonly Operation[],

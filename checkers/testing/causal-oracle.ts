@@ -1,7 +1,16 @@
 /**
- * For tests: consistency levels of register histories carried out literally, by trying all causal orders,
- * arbitrations, visible sets and sources. For about six operations. Values may repeat, and indeterminate
- * operations may have happened or not: every choice is tried.
+ * Brute-force test oracles for register histories: causal consistency (CC), causal memory (CM), causal convergence (CCv),
+ * PRAM and consistent prefix.
+ *
+ * The causal oracles try every partial order that contains program order. A history is valid if, in some such order, the
+ * causal past of each operation explains the value that it observed. Values may repeat. Each indeterminate operation is
+ * tried both as applied and as not applied.
+ *
+ * Example: process 0 writes x=1 and reads 2, while process 1 writes x=2 and reads 1. CC and CM hold, because each process
+ * may order the two writes differently. CCv does not, because it requires one order for all processes.
+ *
+ * The search is exponential, and is practical up to about six operations. CC, CM and CCv are defined in Bouajjani et al.,
+ * "On Verifying Causal Consistency" (POPL 2017).
  */
 import type { History } from '../core/history/history.ts'
 import { type Primitive, primitive } from '../core/model.ts'
@@ -16,7 +25,7 @@ export interface Op {
   readonly differs?: Primitive
 }
 
-/** The operations that happened, in the order of their invocations, for every choice of those that may have. */
+/** Lists the operations that took effect, in invocation order, once for each subset of the indeterminate operations. */
 export const choices = (history: History): Op[][] => {
   let all: Op[][] = [[]]
   for (const operation of history.operations()) {
@@ -46,8 +55,8 @@ const before = (ops: readonly Op[], a: number, b: number): boolean =>
   a < b && ops[a]!.process === ops[b]!.process
 
 /**
- * Whether the operations of a set can be put in an order that holds a relation, in which those that are
- * asked for observe the last value written to their key.
+ * Whether the operations in the bit set `set` have a total order that respects `precedes`, and in which each operation
+ * selected by `asked` observes the last write to its key.
  */
 const someOrder = (
   ops: readonly Op[],
@@ -68,7 +77,10 @@ const someOrder = (
   return go(set, new Map())
 }
 
-/** Whether one operation is explained by those before it in the causal order, placed in this order. */
+/**
+ * Whether the causal past of `op` explains what it observed. `past` holds one bit set per operation; `order` lists the
+ * operations placed so far.
+ */
 type Explained = (
   ops: readonly Op[],
   op: number,
@@ -77,9 +89,8 @@ type Explained = (
 ) => boolean
 
 /**
- * Whether there is a causal order, a strict partial order that holds program order, in which every
- * operation is explained. Operations are placed one by one, each after a set of those placed before it
- * that holds with every operation all that precedes it.
+ * Whether some causal order (a strict partial order that contains program order) explains every operation. Places the
+ * operations one by one, and tries each transitively closed set of placed operations as the causal past of the next.
  */
 const someCausalOrder = (ops: readonly Op[], explained: Explained): boolean => {
   const place = (order: readonly number[], past: readonly number[], placed: number): boolean => {
@@ -116,7 +127,7 @@ const explainedAlone: Explained = (ops, op, past) =>
 const explainedInMemory: Explained = (ops, op, past) =>
   someOrder(ops, past[op]! | (1 << op), inPast(past), (at) => at === op || before(ops, at, op))
 
-/** CCv: the order of all explains the operation by its causal past. */
+/** CCv: the operation observes the last write in its causal past, by one total order that all operations share. */
 const explainedByAll: Explained = (ops, op, past, order) => {
   let value = nothing
   for (const at of order) {
@@ -135,7 +146,7 @@ export const causal = level(explainedAlone)
 export const causalMemory = level(explainedInMemory)
 export const causalConvergence = level(explainedByAll)
 
-/** PRAM: for each session some order of all writes and its own reads that holds program order of all. */
+/** PRAM: for each session, some order of all writes and its own reads respects program order and explains those reads. */
 export const pram = (history: History): boolean =>
   choices(history).some((ops) =>
     ops.every(({ process }) => {
@@ -149,9 +160,8 @@ export const pram = (history: History): boolean =>
   )
 
 /**
- * Consistent prefix: some order of the writes that holds program order of the writes of each session, in
- * which compare-and-sets observe what stands before them, and for each session growing prefixes of it that
- * explain its reads.
+ * Consistent prefix: the writes have one total order that respects program order, and in which each compare-and-set observes
+ * the preceding value. The reads of each session observe prefixes of that order that never shrink.
  */
 export const consistentPrefix = (history: History): boolean =>
   choices(history).some((ops) => {
@@ -174,7 +184,7 @@ export const consistentPrefix = (history: History): boolean =>
     })
   })
 
-/** All orders of some numbers. */
+/** All permutations of a list. */
 export const orders = (all: readonly number[]): number[][] =>
   all.length === 0
     ? [[]]

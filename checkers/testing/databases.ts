@@ -1,4 +1,4 @@
-/** For tests and benchmarks: histories of any length from a database of registers, with defects where they are asked for. */
+/** Simulates a transactional register database for tests and benchmarks: histories of any length, with optional anomalies. */
 import type { EventInput } from '../core/history/history.ts'
 import { diceOf } from './stores.ts'
 
@@ -15,17 +15,17 @@ export interface Database {
   readonly values?: number
   /** A third of the reads are predicate reads. */
   readonly scans?: boolean
-  /** How many commits a transaction that only reads may lag behind. It still sees all that its own process saw. */
+  /** How many commits a read-only transaction may lag behind. It still sees everything that its process has seen. */
   readonly lag?: number
-  /** So many reads return the version before the right one. Often that is harmless. */
+  /** The number of reads that return the previous version instead of the correct one. This often causes no violation. */
   readonly staleReads?: number
-  /** Of 100 transactions so many fail, and as many have an unknown outcome. */
+  /** The percentage of transactions that fail. The same percentage is indeterminate. */
   readonly faults?: number
-  /** Transactions that run at once in the middle of the history. */
+  /** Extra transactions that run concurrently in the middle of the history. */
   readonly planted?: readonly (readonly Step[])[]
 }
 
-/** Eight transactions without an order: each of the four orders of the writes to x and y closes a cycle. */
+/** Eight transactions that are not serializable: each of the four combinations of version orders for x and y creates a cycle. */
 export const FOUR_CASES: readonly (readonly Step[])[] = [
   [
     ['w', 'x', 1],
@@ -85,9 +85,9 @@ interface Client {
 
 class Run {
   private readonly dice: (below: number) => number
-  /** By key: the values, and the numbers of their commits. */
+  /** The versions of each key, with their commit numbers. */
   private readonly versions: { readonly value: number | null; readonly commit: number }[][]
-  /** The commits after which one read is stale. */
+  /** Commit numbers, in descending order. After each of them, one read returns a stale value. */
   private readonly staleAfter: number[]
   private commits = 0
   private written = 0

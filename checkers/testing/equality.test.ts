@@ -1,6 +1,6 @@
 /**
- * One equality for all checkers: a verdict does not change when every number is a map or a set instead, whose parts come in another
- * order each time. The verdicts on numbers are compared with brute force elsewhere.
+ * All checkers must compare values in the same way. These tests replace each number with a map whose keys come in varying
+ * order, and expect the same verdict. Other tests compare the verdicts on numbers with brute force.
  */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
@@ -23,7 +23,7 @@ import { uniqueHistories } from './unique.ts'
 
 const runs = { seed: 20261218, numRuns: runsOf(300) }
 
-/** Another value for each number, equal exactly for equal numbers, written in one of two ways. */
+/** Replaces each number with a map that identifies it. `turn` selects one of two key orders. */
 const shaped = (value: unknown, turn: number): unknown => {
   if (typeof value !== 'number')
     return Array.isArray(value) ? value.map((part) => shaped(part, turn)) : value
@@ -35,7 +35,7 @@ const shaped = (value: unknown, turn: number): unknown => {
 const inTransaction = (value: unknown, turn: number): unknown =>
   (value as readonly (readonly unknown[])[]).map(([f, key, given]) => [f, key, shaped(given, turn)])
 
-/** Operations one after another or two at a time, with few values, so that some answers are wrong. */
+/** Sequential histories with random results from a small range, so that some results are wrong. */
 const simple = (...fs: readonly string[]): fc.Arbitrary<History> =>
   fc
     .array(
@@ -84,7 +84,7 @@ const subjects: readonly (readonly [string, Checker, fc.Arbitrary<History>, type
 ]
 
 describe.each(subjects)('%s', (_, check, histories, change) => {
-  test('judges maps as it judges numbers', () => {
+  test('gives the same verdict when numbers are replaced with maps', () => {
     let violations = 0
     fc.assert(
       fc.property(

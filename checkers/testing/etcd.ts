@@ -1,4 +1,4 @@
-/** For tests: what the clients of a correct etcd record, in the form of its robustness tests. Shares no code with the checker. */
+/** Simulates a correct etcd, and records its clients in the format of etcd's robustness tests. Shares no code with the checker. */
 
 // biome-ignore lint/suspicious/noExplicitAny: tests change any field of a report
 export type Json = any
@@ -11,7 +11,7 @@ export interface EtcdRecords {
 const KEYS = ['a', 'b', 'c']
 const LEASE = '7587883012345678901'
 
-/** A log of all changes, from which it derives the state at any revision. */
+/** Keeps a log of all changes, and derives the state at any revision from it. */
 class Server {
   readonly changes: Json[] = []
   revision = 1

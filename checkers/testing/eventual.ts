@@ -1,13 +1,13 @@
 /**
- * For tests: the definition of eventual consistency carried out literally, by trying every order of the
- * updates, and random small histories of replicas to compare the checker with.
+ * A brute-force test oracle for eventual consistency, which tries every order of the updates, and a generator of small
+ * random histories on which to compare it with the checker.
  */
 import fc from 'fast-check'
 import { type EventInput, History, type Operation } from '../core/history/history.ts'
 import type { Order } from '../weak-consistency/eventual/cells.ts'
 import { play } from './interleavings.ts'
 
-/** `lost 3`, `divergence x`, …: every departure, by element or key, and `unknown` where one is open. */
+/** Lists every anomaly with its element or key, such as `lost 3` or `divergence x`. Adds `unknown` for undecidable cases. */
 export const departures = (history: History, order: Order = 'realtime'): readonly string[] => {
   const operations = [...history.operations()]
   const isSet =
@@ -113,7 +113,7 @@ const answered = ({ completion }: Operation): State => completion!.value as Stat
 const written = ({ invoke: { f, value } }: Operation): State =>
   (f === 'cas' ? (value as State[])[1] : value) as State
 
-/** The states that some order of the acknowledged and any of the indeterminate updates ends in. */
+/** The possible final states: applies all acknowledged updates and any subset of the indeterminate ones, in every allowed order. */
 const endingsOf = (
   updates: readonly Operation[],
   led: (update: Operation) => State,
@@ -143,8 +143,8 @@ const heal: EventInput = {
 }
 
 /**
- * Random histories of three nodes: updates take effect at once, some outcomes stay unknown, some answers
- * are made wrong, and in the end most nodes are read.
+ * Random histories of three nodes without replica lag. Some operations are indeterminate, some results are corrupted, and up
+ * to five final reads follow.
  */
 export const replicaHistories = (kind: 'set' | 'register'): fc.Arbitrary<History> =>
   fc

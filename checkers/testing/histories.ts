@@ -1,7 +1,4 @@
-/**
- * For tests: histories written as one line an event, random small histories, and the definition of
- * linearizability carried out literally, to compare the search with.
- */
+/** Test helpers: a notation with one event per line, small random histories, and a brute-force oracle for linearizability. */
 import fc from 'fast-check'
 import {
   type EventInput,
@@ -15,9 +12,7 @@ import { configureModel, getObjectModel, type Model } from '../core/model.ts'
 import { restrictHistory } from '../shared/minimize.ts'
 import { type Drawn, play } from './interleavings.ts'
 
-/**
- * A history from lines `PROCESS TYPE F[@KEY] [VALUE] [!ERROR]`, the value as JSON: `0 invoke write@x 1`.
- */
+/** Parses lines of the form `PROCESS TYPE F[@KEY] [VALUE] [!ERROR]`, where VALUE is JSON: `0 invoke write@x 1`. */
 export const lines = (...text: readonly string[]): History =>
   History.from(
     text.map((line): EventInput => {
@@ -34,7 +29,7 @@ export const lines = (...text: readonly string[]): History =>
     }),
   )
 
-/** The events of some operations alone, named by the indexes of their invocations. */
+/** Restricts a history to the given operations, which are identified by their invocation indexes. */
 export const only = (history: History, ops: readonly number[]): History => {
   const positions = [...history.columns.index.keys()].filter(
     (at) => history.columns.type[at] === INVOKE && ops.includes(history.columns.index[at]!),
@@ -42,7 +37,7 @@ export const only = (history: History, ops: readonly number[]): History => {
   return restrictHistory(history, positions).history
 }
 
-/** One operation of a history as a model reads it. */
+/** Converts an operation of a history into the model's representation. */
 export const readBy = <S, O>(
   model: Model<S, O>,
   { invoke, completion, outcome }: Operation,
@@ -59,8 +54,9 @@ export const readBy = <S, O>(
   })
 
 /**
- * Whether some order of the operations respects real time and is allowed by the model: by trying all
- * of them, from the definition alone. For at most about 8 operations.
+ * Decides linearizability (Herlihy and Wing 1990) by brute force: for each key, tries every order of the operations that
+ * respects real time, until the model accepts one. For example, if a write of 1 completes before a read begins, there is
+ * only one order, so the read must return 1. Tries up to n! orders, which is practical up to about 8 operations.
  */
 export const bruteForce = <S, O>(history: History, model: Model<S, O>): boolean => {
   const byKey = new Map<unknown, Operation[]>()
@@ -77,7 +73,10 @@ export const bruteForce = <S, O>(history: History, model: Model<S, O>): boolean 
   })
 }
 
-/** Whether the operations can take effect in some order, each between its start and its end or, without an end, never. */
+/**
+ * Whether `step` accepts the operations in some order in which each takes effect between its start and its end. An operation
+ * whose end is infinite may also never take effect.
+ */
 export const someOrder = <S, O>(
   state: S,
   todo: readonly { readonly op: O; readonly start: number; readonly end: number }[],
@@ -93,14 +92,14 @@ export const someOrder = <S, O>(
   })
 }
 
-/** How operations of one data type are drawn, and what one that works right would answer. */
+/** A data type under test: a generator of operations, and a correct implementation. */
 export interface Subject<S> {
   readonly model: Model
   readonly initial: S
-  /** Another state to begin in, and the same as `Settings.initial` has it. */
+  /** An alternative initial state, and the same state in the form of `Settings.initial`. */
   readonly begun?: readonly [state: S, initial: unknown]
   readonly call: fc.Arbitrary<Drawn>
-  /** The state after the call, and how it completes. */
+  /** Returns the state after the call, and the call's completion. */
   readonly perform: (
     state: S,
     call: Drawn,
@@ -109,7 +108,7 @@ export interface Subject<S> {
   readonly wrong: (call: Drawn, pick: number, type: 'ok' | 'fail') => unknown
 }
 
-/** The subject, or the same where one key begins in another state. */
+/** Generates either the subject itself, or a variant in which key x starts in the alternative initial state. */
 export const beginnings = <S>(subject: Subject<S>): fc.Arbitrary<Subject<S>> => {
   const { model, begun } = subject
   if (begun === undefined) return fc.constant(subject)
@@ -118,9 +117,9 @@ export const beginnings = <S>(subject: Subject<S>): fc.Arbitrary<Subject<S>> => 
 }
 
 /**
- * Random histories of up to `most` operations of three threads on one or two keys. An operation takes
- * effect at its invocation or its completion on a right object, so most histories are linearizable;
- * some answers are then made wrong, and some outcomes unknown.
+ * Random histories of up to `most` operations by three threads on one or two keys. Each operation is applied to a correct
+ * object at its invocation or its completion, so most histories are linearizable. Some results are then corrupted, and some
+ * operations become indeterminate.
  */
 export const randomHistories = <S>(subject: Subject<S>, most: number): fc.Arbitrary<History> =>
   fc

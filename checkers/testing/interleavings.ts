@@ -1,4 +1,4 @@
-/** For tests: random small histories of threads that invoke and complete operations in any order. */
+/** Generates small random histories for tests, in which threads invoke and complete operations in any order. */
 import fc from 'fast-check'
 import { type EventInput, History, type Key, type OpType } from '../core/history/history.ts'
 
@@ -13,15 +13,15 @@ interface Pending<C, E> {
   readonly call: C
   /** Whether it took effect at its invocation. */
   readonly early: boolean
-  /** What it did; without a call it may not have happened. It takes effect once. */
+  /** Applies the operation, at most once, and returns its result. Unless `early` is set, the operation has no effect until then. */
   readonly effect: () => E
 }
 
 interface Clients<S, C extends Drawn, E> {
   readonly threads: number
-  /** How many operations are invoked at most. */
+  /** The maximum number of operations to invoke. */
   readonly most?: number
-  /** Whether those that are open in the end complete, as in the last step. */
+  /** Whether to complete the operations that are still pending at the end. They reuse the random values of the last step. */
   readonly completes?: boolean
   readonly invoke: (step: S) => C
   readonly perform: (call: C) => E
@@ -31,7 +31,7 @@ interface Clients<S, C extends Drawn, E> {
   ) => { readonly type: OpType; readonly value: unknown; readonly error?: string }
 }
 
-/** Each step invokes the next operation of its thread, or completes the open one. */
+/** Turns steps into events. Each step completes the pending operation of its thread, or else invokes a new one. */
 export const play = <S extends { readonly thread: number }, C extends Drawn, E>(
   steps: readonly (S & { readonly early?: boolean })[],
   { threads, most = steps.length, completes, invoke, perform, complete }: Clients<S, C, E>,
@@ -68,17 +68,17 @@ export const play = <S extends { readonly thread: number }, C extends Drawn, E>(
 
 export interface Interleaving {
   readonly call: fc.Arbitrary<Drawn>
-  /** What an ok completion says; `pick` is 0 to 99. */
+  /** The value of an ok completion. `pick` is a random integer from 0 to 99. */
   readonly answer: (call: Drawn, pick: number) => unknown
-  /** The longest history, in events. */
+  /** The maximum number of events. */
   readonly most: number
-  /** How many threads there are; 3 unless given. */
+  /** Default: 3. */
   readonly threads?: number
 }
 
 /**
- * Histories of any operations. Answers are drawn from few values, so that about as many histories are right as wrong. One in
- * ten operations stays indeterminate, one in ten fails. Times are positions in ms.
+ * Random histories of arbitrary operations. Results come from a small range, so that valid and invalid histories are about
+ * equally common. One operation in ten is indeterminate, and one in ten fails. Events are 1 ms apart.
  */
 export const interleavings = ({
   call,

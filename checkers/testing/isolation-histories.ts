@@ -1,6 +1,6 @@
 /**
- * For tests: random histories of a few transactions on one to three lists or registers, as a database of some isolation would
- * make them: its transactions overlap, some fail and some have no known outcome. What was read is then changed now and then.
+ * Generates test histories of a few transactions on one to three lists or registers, by simulating a database at a random
+ * isolation level. Transactions overlap; some fail and some are indeterminate. A few read results are then corrupted.
  */
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -9,8 +9,14 @@ import type { DataType } from '../transactions/isolation/initial.ts'
 type Step = readonly [f: string, key: string, value: unknown]
 
 /**
- * Which committed transactions a transaction sees: all, at one moment; those before its beginning, with or without a guard
- * against lost updates; those before each read; those before some earlier moment; some, the same for all its reads; or some.
+ * Which committed transactions a read sees:
+ * - `serial`: all of them, and each transaction runs atomically;
+ * - `guarded`: a snapshot from the start of the transaction, and write-write conflicts abort;
+ * - `snapshot`: the same snapshot, but lost updates are possible;
+ * - `committed`: all that committed before the read;
+ * - `old`: a snapshot that may be stale;
+ * - `part`: a random subset, fixed for the transaction;
+ * - `loose`: a random subset for each read.
  */
 const isolations = ['serial', 'guarded', 'snapshot', 'committed', 'old', 'part', 'loose'] as const
 type Isolation = (typeof isolations)[number]
@@ -22,7 +28,7 @@ interface Draw {
     readonly key: number
     readonly pick: number
   }[]
-  /** How it ends: 0 … 13 ok, 14 and 15 fail, 16 and 17 unknown and done, 18 and 19 unknown and not done. */
+  /** The outcome: 0–13 ok, 14–15 fail, 16–17 indeterminate but committed, 18–19 indeterminate and not committed. */
   readonly fate: number
   readonly pick: number
 }
@@ -52,13 +58,13 @@ export const transactionalHistories = (type: DataType, most: number): fc.Arbitra
       shown(new Database(type, isolation, wrong).play(isApart ? draws.map(apart) : draws, turns)),
     )
 
-/** A transaction that only writes or only reads: what it saw shows in nothing else. */
+/** Makes a transaction read-only or write-only, so that no write depends on a read. */
 const apart = (draw: Draw): Draw => {
   const { write } = draw.steps[0]!
   return { ...draw, steps: draw.steps.map((step) => ({ ...step, write })) }
 }
 
-/** A history that a failing property shows as its events. */
+/** Builds a history that fast-check prints event by event when a property fails. */
 const shown = (events: readonly EventInput[]): History =>
   Object.assign(History.from(events), {
     [fc.toStringMethod]: () =>
@@ -75,7 +81,7 @@ interface Running {
   readonly done: Step[]
 }
 
-/** Those that committed, in that order; a version of a key is what it is after some of them. */
+/** Keeps a log of the committed transactions, and computes each version of a key from a prefix of that log. */
 class Database {
   private readonly log: (readonly Step[])[] = []
   private readonly events: EventInput[] = []
@@ -156,7 +162,7 @@ class Database {
     }
   }
 
-  /** The version that the last one left of those that are seen, and what was done to it since. */
+  /** Returns the version that the last visible writer installed, with the transaction's own writes applied on top. */
   private read(key: string, sees: (at: number) => boolean, own: readonly Step[]): unknown {
     const wrote = ([f, other]: Step): boolean => f !== 'r' && other === key
     const last = this.log.findLastIndex((steps, at) => sees(at) && steps.some(wrote))
@@ -181,7 +187,7 @@ class Database {
     this.events.push({ process, type, f: 'txn', value })
   }
 
-  /** Now and then another value than the one that was read. */
+  /** Occasionally corrupts the result of a read. */
   private changed(step: Step, pick: number): Step {
     const [f, key, value] = step
     if (f !== 'r' || this.wrong > 2 || pick % 4 !== this.wrong) return step

@@ -8,7 +8,10 @@ const lists = historiesOf('list-append').oneByOne
 
 const init = 'wx1wy1'
 
-/** The anomalies of the literature, each with the strongest levels that allow it (Cerone et al. 2015, figure 3; Berenson et al. 1995). */
+/**
+ * Anomalies from the literature, each with the strongest level that allows it (Cerone et al. 2015, figure 3; Berenson et al.
+ * 1995).
+ */
 const known: readonly (readonly [name: string, History, Given, Kind | undefined])[] = [
   ['nothing wrong', registers(init, 'rx1', 'wx2'), 'realtime', 'serializable'],
   ['write skew', registers(init, 'rx1ry1wx2', 'rx1ry1wy2'), 'nothing', 'snapshot-isolation'],
@@ -42,7 +45,7 @@ const known: readonly (readonly [name: string, History, Given, Kind | undefined]
   ['what nobody wrote', registers('rx1'), 'nothing', undefined],
 ]
 
-/** What each level implies; those that are not named imply nothing but themselves. */
+/** The levels that each level directly implies. A level that is not listed implies only itself. */
 const implied: Readonly<Partial<Record<Kind, readonly Kind[]>>> = {
   serializable: ['snapshot-isolation'],
   'snapshot-isolation': ['parallel-snapshot-isolation', 'prefix'],
@@ -56,12 +59,12 @@ const implied: Readonly<Partial<Record<Kind, readonly Kind[]>>> = {
 const weaker = (kind: Kind): ReadonlySet<Kind> =>
   new Set([kind, ...(implied[kind] ?? []).flatMap((next) => [...weaker(next)])])
 
-test.each(known)('%s', (_, one, given, strongest) => {
+test.each(known)('%s: exactly the expected levels hold', (_, one, given, strongest) => {
   const kept = kinds.filter((kind) => keeps(one, { kind, given }))
   expect(new Set(kept)).toEqual(strongest === undefined ? new Set() : weaker(strongest))
 })
 
-test('what has no known outcome may have happened or not, what failed has not', () => {
+test('an indeterminate write may or may not be read, but a failed write must not be', () => {
   const level = { kind: 'serializable', given: 'realtime' } as const
   expect(keeps(registers(info('wx1'), 'rx1'), level)).toBe(true)
   expect(keeps(registers(info('wx1'), 'rx'), level)).toBe(true)

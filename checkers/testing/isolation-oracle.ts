@@ -1,10 +1,20 @@
 /**
- * For tests: levels of isolation as their definitions say it, by trying every choice of the transactions that may have happened, every
- * order in which they commit and every set of earlier transactions that each may have seen. For about five transactions.
- * After the axioms of Cerone, Bernardi & Gotsman (CONCUR 2015); the two weakest levels, in which single reads see
- * others, after Adya (1999) and Bailis et al. (VLDB 2013). A list is the trace of its versions, as in Elle: every list
- * that was read is a beginning of the appends in the order of their commits, and its reader has seen every transaction whose element
- * it holds. That a transaction sees its own writes, and the same when it reads twice, is asked for from read atomic on (Elle's `internal`).
+ * A brute-force test oracle that decides whether a history of lists or registers satisfies an isolation level.
+ *
+ * It tries every subset of the indeterminate transactions, every commit order and, for each transaction, every set of
+ * earlier transactions that the level allows it to see. The history is valid if some choice explains all reads. The search
+ * is exponential, and is practical up to about five transactions.
+ *
+ * Example (write skew): two transactions both read x=1 and y=1; one writes x=2, the other y=2. Snapshot isolation holds,
+ * because neither has to see the other. Serializability does not: the second to commit must see the first, and would have
+ * read a 2.
+ *
+ * As in Elle, a list records its own version order: each list that is read must be a prefix of the appends in commit order,
+ * and the reader has seen every transaction that contributed an element. Read atomic and stronger levels also require that a
+ * transaction sees its own writes and that repeated reads agree (Elle's `internal`).
+ *
+ * The axioms are from Cerone, Bernardi & Gotsman (CONCUR 2015). The two weakest levels, in which visibility is per read and
+ * not per transaction, follow Adya (1999) and Bailis et al. (VLDB 2013).
  */
 import type { History } from '../core/history/history.ts'
 
@@ -14,7 +24,7 @@ type Step = readonly [f: string, key: Key, value: unknown]
 interface Txn {
   readonly process: number
   readonly start: number
-  /** Infinity where nobody knows. */
+  /** Infinity for an indeterminate transaction. */
   readonly end: number
   readonly steps: readonly Step[]
 }
@@ -31,7 +41,7 @@ export const kinds = [
 ] as const
 export type Kind = (typeof kinds)[number]
 
-/** What orders transactions beside what they read: nothing, their sessions, or real time. */
+/** The order that transactions must respect in addition to their data dependencies: none, session order, or real time. */
 export type Given = 'nothing' | 'session' | 'realtime'
 
 export interface Level {
@@ -39,14 +49,14 @@ export interface Level {
   readonly given: Given
 }
 
-/** The state before the first transaction; a key that is not there began with nothing. */
+/** The state before the first transaction. A missing key starts as null. */
 export type Initial = Readonly<Record<Key, unknown>>
 
-/** Whether a history of lists or of registers keeps a level. */
+/** Whether a history of lists or registers satisfies an isolation level. */
 export const keeps = (history: History, level: Level, initial: Initial = {}): boolean =>
   choices(history).some((txns) => new Orders(level, initial).some(txns, []))
 
-/** The transactions that happened, for every choice of those that may have; what these read tells nothing. */
+/** Lists the committed transactions, once for each subset of the indeterminate ones, whose reads are unknown and are dropped. */
 const choices = (history: History): Txn[][] => {
   let all: Txn[][] = [[]]
   for (const { invoke, completion, outcome } of history.operations()) {
@@ -65,7 +75,7 @@ const choices = (history: History): Txn[][] => {
   return all
 }
 
-/** A transaction that has committed, and the places of those that it has seen, as bits. */
+/** A committed transaction. `seen` is a bit set of the transactions visible to it, by position in the commit order. */
 interface Placed {
   readonly txn: Txn
   readonly seen: number
@@ -77,7 +87,7 @@ class Orders {
     private readonly initial: Initial,
   ) {}
 
-  /** Whether the rest can commit, one after another, behind those that have. */
+  /** Whether the transactions in `left` can commit in some order after those in `order`. */
   some(left: readonly Txn[], order: readonly Placed[]): boolean {
     return (
       left.length === 0 ||
@@ -93,7 +103,7 @@ class Orders {
     )
   }
 
-  /** All sets of earlier transactions that one may have seen. */
+  /** The candidate sets of visible transactions, as bit sets, when `length` transactions have committed. */
   private views(length: number): readonly number[] {
     const { kind } = this.level
     if (kind === 'serializable') return [2 ** length - 1]
@@ -108,7 +118,7 @@ class Orders {
     return given === 'realtime' && a.end < b.start
   }
 
-  /** Whether a transaction may commit behind `order`, having seen some of it. */
+  /** Whether `txn` may commit after `order` if it sees exactly the transactions in `seen`. */
   private allows(txn: Txn, order: readonly Placed[], seen: number): boolean {
     const { kind } = this.level
     const sees = (at: number): boolean => (seen & (1 << at)) !== 0
@@ -124,7 +134,7 @@ class Orders {
     return this.explains(txn, order, sees)
   }
 
-  /** Whether each read is what the last one of those seen left, and what the transaction itself did since. */
+  /** Whether each read returns the version of the last visible writer, with the transaction's own writes applied on top. */
   private explains(txn: Txn, order: readonly Placed[], sees: (at: number) => boolean): boolean {
     const own = new Map<Key, unknown>()
     return txn.steps.every(([f, key, value]) => {
@@ -137,12 +147,15 @@ class Orders {
         return same(before, value) && (!Array.isArray(value) || seesUntil(last))
       }
       own.set(key, written(before, f, value))
-      // A list that shows the transaction's own append shows all that were appended before.
+      // A read of the transaction's own append also reveals every earlier append to that list.
       return f !== 'append' || !readsOwn(txn, key) || seesUntil(order.length)
     })
   }
 
-  /** Whether the reads from a step on can each see some version, the later ones of no older state where the level says so. */
+  /**
+   * Whether each read from step `from` onward observes some version. Under monotonic atomic view, that version must not be
+   * older than a write by a transaction that an earlier read has observed.
+   */
   private reads(
     txn: Txn,
     order: readonly Placed[],
@@ -163,7 +176,7 @@ class Orders {
     })
   }
 
-  /** The places of the transactions whose versions a read may have seen; INITIAL, or OWN. */
+  /** The writers that a read may have observed: positions in the commit order, INITIAL or OWN. */
   private sources(
     earlier: readonly Step[],
     order: readonly Placed[],
@@ -177,13 +190,13 @@ class Orders {
     for (const [f, other, given] of earlier) {
       if (f === 'r' || other !== key) continue
       own = written(own, f, given)
-      // Behind its own append a transaction reads those of others as well.
+      // A read of the transaction's own append also observes the earlier appends of other transactions.
       if (same(own, value)) found.push(f === 'append' ? last : OWN)
     }
     return found
   }
 
-  /** What a key holds when the transaction at a place of the order has committed. */
+  /** The value of a key after the transaction at position `at` has committed. */
   private version(key: Key, order: readonly Placed[], at: number): unknown {
     return order
       .slice(0, at + 1)
@@ -210,6 +223,6 @@ const readsOwn = ({ steps }: Txn, key: Key): boolean => {
   return steps.slice(first).some(([f, other]) => f === 'r' && other === key)
 }
 
-/** No list and the empty one are the same. */
+/** Treats a missing list as equal to the empty list. */
 const same = (one: unknown, other: unknown): boolean =>
   JSON.stringify(one ?? []) === JSON.stringify(other ?? [])

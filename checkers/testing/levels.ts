@@ -1,4 +1,4 @@
-/** For tests: every level of weak consistency with its definition carried out literally. */
+/** Pairs the checker of each weak consistency level with its brute-force test oracle. */
 import type { CheckerPlugin } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { levels as spectrum } from '../weak-consistency/spectrum/levels.ts'

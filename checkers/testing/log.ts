@@ -1,10 +1,10 @@
-/** For tests: small random histories of a log with one partition, and its anomalies by their definitions. */
+/** Small random histories of a log with one partition, and a brute-force test oracle for their anomalies. */
 import fc from 'fast-check'
 import { type EventInput, History, type Operation, type OpType } from '../core/history/history.ts'
 
 type Entry = readonly [offset: number, message: number]
 
-/** The second message of a transaction has the number of its first one and this. */
+/** The second message of a transaction is its first message plus this number. */
 const SECOND = 100
 
 const stepArbitrary = fc.record({
@@ -12,14 +12,14 @@ const stepArbitrary = fc.record({
   f: fc.constantFrom('send', 'send', 'poll', 'poll', 'assign', 'txn'),
   from: fc.nat(3),
   polled: fc.array(fc.tuple(fc.nat(4), fc.nat(5)), { maxLength: 3 }),
-  /** The offset that a send reports; 5 and 6: none. */
+  /** The offset that a send reports. 5 and 6 mean that it reports none. */
   offset: fc.nat(6),
   fate: fc.constantFrom<OpType>('ok', 'ok', 'ok', 'ok', 'ok', 'info', 'fail'),
   /** Whether another operation begins before this one completes. */
   open: fc.boolean(),
 })
 
-/** Every message is sent at most once. Answers are drawn from few offsets and messages, so that many are wrong. */
+/** Each message is sent at most once. Results are random offsets and messages from a small range, so many are wrong. */
 export const logHistories: fc.Arbitrary<History> = fc
   .array(stepArbitrary, { minLength: 1, maxLength: 9 })
   .map((steps) => {
@@ -60,7 +60,7 @@ export const logHistories: fc.Arbitrary<History> = fc
 
 type Part = readonly [kind: string, ...rest: readonly unknown[]]
 
-/** What one ok operation did: sent messages with their offsets, and polled ones. */
+/** An operation with the messages that it sent and polled. Both lists are empty unless it completed with ok. */
 interface Done extends Operation {
   readonly sent: readonly (readonly [offset: number | undefined, message: number])[]
   readonly polled: readonly Entry[]
@@ -86,7 +86,7 @@ const doneBy = (operation: Operation): Done => {
   }
 }
 
-/** The operations of one client from an assignment on. An error outside a transaction ends the assignment. */
+/** The operations of one client during one assignment. An error outside a transaction ends the assignment. */
 interface Reading {
   readonly from: number | undefined
   readonly operations: readonly Done[]
@@ -108,7 +108,7 @@ const readingsOf = (all: readonly Done[]): readonly Reading[] =>
     return readings
   })
 
-/** What a history says about its messages, and the anomalies found so far. */
+/** Indexes the messages of a history, and collects the anomalies found so far. */
 const factsOf = (history: History) => {
   const all = [...history.operations()]
     .map(doneBy)
@@ -136,7 +136,7 @@ const factsOf = (history: History) => {
 }
 type Facts = ReturnType<typeof factsOf>
 
-/** The messages that each type of anomaly concerns, sorted. */
+/** Maps each anomaly type to the messages involved, sorted. A cycle is reported as message 0. */
 export const logAnomalies = (history: History): Readonly<Record<string, readonly number[]>> => {
   const facts = factsOf(history)
   for (const judge of [
@@ -240,7 +240,7 @@ const judgeSends = ({ all, note, offsets, offsetOf }: Facts): void => {
   }
 }
 
-/** Whether an operation comes before itself, by any number of steps (Floyd and Warshall). */
+/** Looks for a cycle of write-read and write-write dependencies, then for a cycle of write-read and real-time dependencies. */
 const judgeCycles = ({ all, note, offsets, offsetOf, messageAt, senderOf }: Facts): void => {
   const operations = all.map(({ invoke }) => invoke.index)
   const before = new Set<string>()
@@ -277,10 +277,7 @@ const hasCycle = (operations: readonly number[], before: Set<string>): boolean =
   return operations.some((one) => before.has(`${one} ${one}`))
 }
 
-/**
- * Histories of a log that keeps its promise. Its offsets have gaps, sends with an unknown outcome may be in it, and after an
- * error a client has no assignment.
- */
+/** Histories of a correct log. Offsets have gaps, indeterminate sends may take effect, and an error ends a client's assignment. */
 export const correctLogs: fc.Arbitrary<History> = fc
   .array(
     fc.record({

@@ -1,6 +1,6 @@
 /**
- * What must hold of every consistency level whatever the history: relations between the verdicts on a
- * history and on one that was changed in a way that means nothing, or only more or only less.
+ * Metamorphic tests for every consistency level. Each test transforms a random history in a way that must preserve the
+ * verdict, or that can only make the history easier to satisfy.
  */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -24,27 +24,27 @@ describe.each(levels)('$name', (level) => {
       runs,
     )
 
-  test('does not look at the numbers of processes', () => {
+  test('renumbering processes does not change the verdict', () => {
     same((history) => mapped(history, (event) => ({ process: 1000 - Number(event.process) })))
   })
 
-  test('does not look at the names of keys', () => {
+  test('renaming keys does not change the verdict', () => {
     same((history) =>
       mapped(history, ({ key }) => (key === undefined ? {} : { key: `other ${key}` })),
     )
   })
 
-  test('does not look at the values, as long as equal ones stay equal', () => {
+  test('renaming values one-to-one does not change the verdict', () => {
     same((history) => mapped(history, ({ value }) => ({ value: renamed(value) })))
   })
 
-  test('does not look at the clock', () => {
+  test('shifting indexes and timestamps does not change the verdict', () => {
     same((history) => mapped(history, ({ index }) => ({ index: index + 7, time: 5e9 + index * 3 })))
   })
 
-  test('an operation without an answer that nobody saw changes nothing', () => {
+  test('removing unobserved indeterminate operations does not change the verdict', () => {
     same((history) => {
-      // One that failed and did not tell what it saw may have seen whatever it did not expect.
+      // A failed compare-and-set that does not report the current value may have observed any value except the expected one.
       fc.pre(
         ![...history].some(({ type, f, value }) => type === 'fail' && f === 'cas' && !saw(value)),
       )
@@ -59,7 +59,7 @@ describe.each(levels)('$name', (level) => {
     })
   })
 
-  test('an operation that may take longer turns no valid history into a violation', () => {
+  test('making two operations overlap never turns a valid history into a violation', () => {
     fc.assert(
       fc.property(histories, fc.nat(), (history, pick) => {
         const widened = widen(history, pick)
@@ -79,18 +79,18 @@ const renamed = (value: unknown): unknown =>
 
 const saw = (value: unknown): boolean => Array.isArray(value) && value.length > 2
 
-/** What a write or compare-and-set would leave behind, with its key. */
+/** The key and the value that a write or compare-and-set would install. */
 const installs = ({ key, value }: HistoryEvent): string =>
   JSON.stringify([key, Array.isArray(value) ? value[1] : value])
 
-/** The values that an event shows, or shows to be needed. */
+/** The values that a read returned, or that a compare-and-set expected or found, each with its key. */
 const observations = ({ type, f, key, value }: HistoryEvent): readonly string[] => {
   const values = Array.isArray(value) ? [value[0], value[2]] : f === 'read' ? [value] : []
   const told = f === 'cas' ? true : type === 'ok'
   return told ? values.map((seen) => JSON.stringify([key, seen])) : []
 }
 
-/** The history in which one event that completes stands one place later, or one invocation one earlier. */
+/** Swaps a completion with another process's invocation right after it, so that the two operations overlap. */
 const widen = (history: History, pick: number): History => {
   const events = [...history]
   const at = pick % Math.max(1, events.length - 1)

@@ -3,7 +3,7 @@ import { type Checker, unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { only } from './histories.ts'
 
-/** Every proof shows its anomaly by itself, and not without any one of its operations. */
+/** Asserts that each proof reproduces its anomaly on its own, and no longer does if any one operation is removed. */
 export const expectMinimalProofs = (history: History, check: Checker): void => {
   const anomaliesOf = (some: History) => {
     const verdict = check(some, unlimited)

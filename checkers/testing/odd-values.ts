@@ -1,4 +1,4 @@
-/** For fuzz tests: values that input rarely has and code rarely expects, and edits that put them into JSON data. */
+/** Unusual values for fuzz tests, and random edits that insert them into JSON data. */
 import fc from 'fast-check'
 
 /** Every object inherits these, so a lookup by such a name finds something in an empty object. */
@@ -28,9 +28,9 @@ export const oddValues: readonly unknown[] = [
   ...[[unprintable], [unprintable, unprintable], [[unprintable, 1, 1]], { a: unprintable }],
 ]
 
-/** One change of JSON data. `place` chooses among all parts of the data, modulo their number. */
+/** One edit of JSON data. `place` is an index into all nested parts of the data, modulo their number. */
 export interface Edit {
-  /** `replace-equal` replaces all parts that equal the chosen one, so that references to it still match. */
+  /** `replace-equal` replaces every part with the same key and value as the chosen one, so that references still match. */
   readonly kind: 'replace' | 'replace-equal' | 'remove' | 'rename' | 'add'
   readonly place: number
   readonly name: string
@@ -97,8 +97,8 @@ const applyEdit = (parts: readonly Part[], { kind, place, name, value }: Edit): 
 }
 
 /**
- * A copy of JSON data with edits, such as `withEdits({ a: [1] }, edits)` → `{ a: [{ toString: 1 }] }`.
- * @param isFixed the keys whose values stay as they are; parts within these values may still change
+ * Returns an edited copy of JSON data. For example, `{ a: [1] }` may become `{ a: [{ toString: 1 }] }`.
+ * @param isFixed selects keys that are never edited directly; parts nested in their values may still change
  */
 export const withEdits = (
   data: unknown,

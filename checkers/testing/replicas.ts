@@ -1,6 +1,6 @@
 /**
- * For tests: replicated data types as replicas carry them out, one update after the other as they are
- * delivered, and random histories of three such replicas with some states made wrong.
+ * Simple implementations of replicated data types (CRDTs) for tests, which apply updates in delivery order. Generates random
+ * histories of three replicas, in which some reads return a wrong state.
  */
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -13,13 +13,13 @@ interface Made {
   readonly observed: readonly number[]
 }
 
-/** A replica's own state, changed by each update delivered; a causal order is kept. */
+/** How one data type applies updates to a replica's state. Updates are delivered in causal order. */
 interface Behaviour {
   readonly fs: readonly string[]
   readonly fresh: () => unknown
   readonly deliver: (state: never, update: Made) => unknown
   readonly show: (state: never) => unknown
-  /** Ids of updates that the replica has in view when it makes another one of this value. */
+  /** The IDs of the updates that a new update of `value` observes at this replica. */
   readonly observes: (state: never, value: number) => readonly number[]
   readonly wrong: readonly unknown[]
 }
@@ -105,7 +105,7 @@ interface Replicated {
   readonly wrong: ReadonlySet<number>
 }
 
-/** Three replicas that make updates, deliver all of each other's now and then, and are read. */
+/** Random histories of three replicas that accept updates, serve reads, and sometimes receive all updates of another replica. */
 export const replicated = (name: string): fc.Arbitrary<Replicated> =>
   fc
     .array(
@@ -134,7 +134,7 @@ const play = (of: Behaviour, steps: readonly Step[]): Replicated => {
   const replicas = [0, 1, 2].map(() => ({ known: [] as Made[], state: of.fresh() }))
   const events: EventInput[] = []
   const wrong = new Set<number>()
-  /** Each replica has one client after the other: one whose update got no answer is never heard of again. */
+  /** The current process of each replica. After an indeterminate update, a new process takes over. */
   const clients = [0, 1, 2]
   const deliver = (replica: number, updates: readonly Made[]): void => {
     const mine = replicas[replica]!
@@ -176,7 +176,7 @@ const play = (of: Behaviour, steps: readonly Step[]): Replicated => {
   return { history: History.from(events), wrong }
 }
 
-/** Equal for equal states; lists are sets here. */
+/** A canonical string for comparing states. Lists are treated as sets. */
 export const same = (state: unknown): string => {
   if (Array.isArray(state)) return JSON.stringify([...new Set(state as number[])].toSorted())
   if (typeof state !== 'object' || state === null) return String(state)

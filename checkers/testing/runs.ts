@@ -1,8 +1,8 @@
-/** How thorough the tests on random inputs are. */
+/** Controls how many random inputs the property tests try. */
 
 /**
- * How many inputs to try: `SCHISM_RUNS` of them, else the usual number, of which `npm run check` takes a part (`SCHISM_SHARE`,
- * such as 0.2) because it is to be quick.
+ * Returns `SCHISM_RUNS` if it is set. Otherwise returns `usual`, scaled by `SCHISM_SHARE` (such as 0.2), which
+ * `npm run check` sets in order to finish quickly.
  */
 export const runsOf = (usual: number): number =>
   Number(process.env.SCHISM_RUNS ?? Math.ceil(usual * Number(process.env.SCHISM_SHARE ?? 1)))

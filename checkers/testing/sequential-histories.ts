@@ -1,10 +1,10 @@
-/** For tests: histories written as the programs of processes (litmus tests), also random ones. */
+/** Test histories written as one program per process (litmus tests), by hand or at random. */
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 
 /**
- * A history from one text a process: `wx=1` writes, `rx=1` reads, `cx=1>2` compares and sets key x; with
- * `?` at the end the outcome is indeterminate. Processes run one after the other.
+ * Builds a history from one string per process. `wx=1` writes key x, `rx=1` reads it, and `cx=1>2` is a compare-and-set. A
+ * trailing `?` makes the operation indeterminate. The processes run one after another.
  */
 export const programs = (...texts: readonly string[]): History =>
   History.from(
@@ -26,8 +26,9 @@ const act = (process: number, text: string): EventInput[] => {
 }
 
 /**
- * Histories whose reads say nothing but "if a's 1 came before its 2, then b's 2 came before its 1", for random keys and
- * orders: no pair of writes is forced by itself, so all of them must be decided together (2-SAT).
+ * Encodes random 2-SAT problems as histories. Each key has two writes, 1 and 2, whose order is a variable. The reads only
+ * impose implications, such as "if a=1 precedes a=2, then b=2 precedes b=1". No order is forced on its own, so a checker
+ * must decide all keys together.
  */
 export const randomImplications = (keys: number, most: number): fc.Arbitrary<History> => {
   const literal = fc.record({ key: fc.nat(keys - 1), first: fc.constantFrom(1, 2) })

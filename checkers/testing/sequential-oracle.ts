@@ -1,7 +1,4 @@
-/**
- * For tests: the definition of sequential consistency (Lamport 1979) carried out literally, by trying all
- * interleavings of what the processes did.
- */
+/** A brute-force test oracle for sequential consistency (Lamport 1979). */
 import type { History, Key } from '../core/history/history.ts'
 import { getObjectModel, type Model } from '../core/model.ts'
 import { readBy } from './histories.ts'
@@ -13,9 +10,11 @@ interface Op<O> {
 }
 
 /**
- * Whether some order of all operations of all keys keeps the order of each process and is allowed by the
- * model, an indeterminate operation being done after the others of its process or not at all. For
- * at most about 10 operations.
+ * Whether the model accepts some interleaving of the processes, across all keys. An indeterminate operation is the last of
+ * its process, and may be left out.
+ *
+ * Example: process 0 writes x and reads y, while process 1 writes y and reads x. Every interleaving starts with a write, so
+ * the two reads cannot both return the initial value. The search is exponential, and is practical up to about 10 operations.
  */
 export const sequentialByForce = <S, O>(history: History, model: Model<S, O>): boolean => {
   const processes = new Map<unknown, Op<O>[]>()

@@ -1,24 +1,29 @@
 /**
- * For tests: the session guarantees carried out literally, by trying all sources, orders of the writes and
- * sets of visible writes. For about six operations.
+ * A brute-force test oracle for the four session guarantees (Terry et al. 1994).
+ *
+ * It tries every assignment of reads to the writes that they may have observed. Then, for each session, it tries every order
+ * of the writes and every set of visible writes per read. A read must return the last visible write to its key.
+ *
+ * Example: a session writes x=1 and then reads the initial value. This violates read-your-writes, which makes the write
+ * visible, but not monotonic reads. The search is exponential, and is practical up to about six operations.
  */
 import type { History } from '../core/history/history.ts'
 import type { Primitive } from '../core/model.ts'
 import { choices, type Op, observes, orders } from './causal-oracle.ts'
 
-/** The operations with what each one observed: the place of a write, or -1 for the initial value. */
+/** `source` holds the index of the write that each operation observed: -1 for the initial value, undefined for a plain write. */
 interface Explained {
   readonly ops: readonly Op[]
   readonly source: readonly (number | undefined)[]
 }
 
-/** A guarantee: what the order of the writes and the sets of visible ones must hold. */
+/** The constraints that a guarantee puts on the write order and on the sets of visible writes. */
 interface Guarantee {
-  /** Whether what is visible to a read stays visible to the session's later ones. */
+  /** Whether a write that is visible to a read stays visible to the session's later reads. */
   readonly monotonic: boolean
-  /** Whether the own earlier writes are visible to a read. */
+  /** Whether a read sees the earlier writes of its own session. */
   readonly own: boolean
-  /** Whether a must come before b for the session, and be visible where b is. */
+  /** Whether `session` must order write `a` before write `b`, and see `a` whenever it sees `b`. */
   readonly paired: (explained: Explained, a: number, b: number, session: number) => boolean
 }
 
@@ -27,7 +32,7 @@ const sameSession = (ops: readonly Op[], a: number, b: number): boolean =>
 
 const writes = ({ installed }: Op): boolean => installed !== undefined
 
-/** Whether a session read from a and then wrote b, or did both at once. */
+/** Whether a session read write `a` and then wrote `b`, possibly in one compare-and-set. */
 const readThenWrote = ({ ops, source }: Explained, a: number, b: number): boolean =>
   writes(ops[b]!) && ops.some((_, r) => r <= b && sameSession(ops, r, b) && source[r] === a)
 
@@ -38,7 +43,7 @@ const guarantees = {
   'monotonic-reads': { monotonic: true, own: false, paired: () => false },
   'monotonic-writes': { monotonic: true, own: false, paired: wroteThenWrote },
   'writes-follow-reads': { monotonic: true, own: false, paired: readThenWrote },
-  // Only the order: nothing is visible because of these pairs.
+  // Here the pairs constrain only the write order, not visibility.
   'read-your-writes': {
     monotonic: false,
     own: true,
@@ -48,7 +53,7 @@ const guarantees = {
   },
 } satisfies Record<string, Guarantee>
 
-/** Whether a history of registers holds one of the four. */
+/** Returns the oracle for one guarantee, on register histories. */
 export const guaranteed =
   (name: keyof typeof guarantees) =>
   (history: History): boolean =>
@@ -91,7 +96,7 @@ const explains = (explained: Explained, session: number, guarantee: Guarantee): 
   })
 }
 
-/** Whether sets of visible writes explain the reads, the first of which sees at least `least`. */
+/** Whether some set of visible writes explains each read. The first read must see every write in the bit set `least`. */
 const visible = (
   explained: Explained,
   guarantee: Guarantee,

@@ -1,7 +1,4 @@
-/**
- * For tests: the definitions of k-atomicity and Δ-atomicity carried out literally on the operations of one
- * register, by trying all orders.
- */
+/** A brute-force test oracle for k-atomicity and Δ-atomicity of one register, which tries every order of the operations. */
 import type { History } from '../core/history/history.ts'
 import { someOrder } from './histories.ts'
 
@@ -11,9 +8,9 @@ interface Op {
 }
 
 /**
- * Whether some order respects real time and lets every read return one of the last k values.
- * @param early how much earlier, in nanoseconds, reads are taken to have been invoked; without it the places
- * of the events stand for their times
+ * Whether some order respects real time and lets every read return one of the last k values. For example, the sequence write
+ * 1, write 2, read 1 is 2-atomic but not 1-atomic.
+ * @param early Δ in nanoseconds: each read is treated as invoked this much earlier. If absent, event indexes serve as times.
  */
 export const staleByForce = (history: History, k: number, early?: number): boolean => {
   const at = (event: { readonly index: number; readonly time: number }): number =>

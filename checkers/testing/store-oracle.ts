@@ -1,6 +1,15 @@
 /**
- * For tests: serializability and snapshot isolation by trying every run of a store. For up to about ten transactions on
- * registers. Values may repeat, null deletes, and `["rp", ["mod", 2, remainder], rows]` is a predicate read.
+ * A brute-force test oracle for serializability and snapshot isolation on registers.
+ *
+ * It searches for an execution of an abstract store that produces the history. A transaction reads the state when it begins,
+ * and applies its writes when it commits. Under serializability, it does both in one step. Under snapshot isolation,
+ * transactions may overlap unless they write the same key.
+ *
+ * Example: one transaction reads x=null and writes y, another reads y=null and writes x. Both must begin before either
+ * commits, which only snapshot isolation allows.
+ *
+ * The search is exponential, and is practical up to about ten transactions. Values may repeat, writing null deletes a key,
+ * and `["rp", ["mod", 2, remainder], rows]` is a predicate read.
  */
 import type { History } from '../core/history/history.ts'
 import type { Step } from './databases.ts'

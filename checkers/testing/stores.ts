@@ -1,19 +1,18 @@
 /**
- * For tests: histories of replicated stores that keep exactly what they promise, long enough that no
- * oracle could judge them. A level that calls one of its own stores a violation raises a false alarm.
+ * Simulates replicated stores that provide exactly one consistency level, to produce histories too long for a brute-force
+ * oracle. If the checker for that level reports a violation, it is a false positive.
  */
 import { type EventInput, History } from '../core/history/history.ts'
 
 /**
- * - `atomic`: every operation takes effect between its invocation and its completion;
- * - `sequential`: one log; every process has applied a prefix of it that never shrinks and holds its own
- *   writes;
- * - `prefix`: one log; the reads of a process see a prefix of it that never shrinks, perhaps without the
- *   process' own writes;
- * - `causal-memory`: a replica a process; writes arrive after what their writer had applied, and the last
- *   one to arrive counts (Ahamad et al. 1995);
- * - `causal-convergence`: the same, and the write with the largest timestamp counts;
- * - `pram`: a replica a process; the writes of each process arrive in their order (Lipton and Sandberg 1988).
+ * The consistency levels that can be simulated:
+ * - `atomic`: each operation takes effect between its invocation and its completion;
+ * - `sequential`: one shared log; each process reads a prefix that never shrinks and includes its own writes;
+ * - `prefix`: the same, but the prefix may lack the process's own writes;
+ * - `causal-memory`: one replica per process; writes arrive in causal order, and the last to arrive wins (Ahamad et al.
+ *   1995);
+ * - `causal-convergence`: the same, but the write with the largest timestamp wins;
+ * - `pram`: one replica per process; the writes of each process arrive in program order (Lipton and Sandberg 1988).
  */
 export const stores = [
   'atomic',
@@ -31,7 +30,7 @@ export interface Size {
   readonly keys: number
 }
 
-/** A history of such a store, always the same for a seed. Written values are unique in the history. */
+/** Generates a history of one store. The same seed gives the same history, and all written values are unique. */
 export const storeHistory = (kind: StoreKind, seed: number, size: Size): History => {
   const dice = diceOf(seed)
   const store = storeOf(kind, size, dice)
@@ -66,7 +65,7 @@ interface Open {
   readonly f: string
   readonly key: number
   readonly write: number | undefined
-  /** What it did, when it took effect at its invocation. */
+  /** The result, if the operation took effect at its invocation. */
   readonly answer: Answer | undefined
 }
 
@@ -74,7 +73,7 @@ interface Answer {
   readonly value: number | null
 }
 
-/** Performs a write, or a read where there is no value to write. */
+/** Performs a write, or a read if `write` is undefined. */
 type Store = (process: number, write: number | undefined, key: number) => Answer
 type Dice = (below: number) => number
 
@@ -108,7 +107,7 @@ interface Write {
   readonly value: number
   readonly process: number
   readonly timestamp: number
-  /** How many writes of each process its writer had applied. */
+  /** A vector clock: how many writes of each process the writer had applied. */
   readonly after: readonly number[]
 }
 

@@ -1,6 +1,6 @@
 /**
- * For tests: how operations on queues, stacks, priority queues, sets, counters, locks and several registers
- * are drawn, and what right ones answer. Values are few, so that they repeat.
+ * Operation generators and correct implementations for testing queues, stacks, priority queues, sets, counters, locks and
+ * multi-registers. Values come from a small range, so that they repeat.
  */
 import fc from 'fast-check'
 import type { Model } from '../core/model.ts'
@@ -21,7 +21,7 @@ export interface CollectionKind {
   readonly model: Model
   readonly insert: string
   readonly remove: string
-  /** Which element comes out. */
+  /** The index of the element to remove next. */
   readonly next: (items: Items) => number
 }
 
@@ -58,7 +58,7 @@ const collections: readonly Subject<Items>[] = collectionKinds.map(
   }),
 )
 
-/** Adds and removals answer whether they changed anything, except those of element 0. */
+/** Adds and removes return whether they changed the set, except for element 0, where they return null. */
 const setSubject: Subject<Items> = {
   model: set,
   initial: [],
@@ -101,7 +101,7 @@ const counterSubject: Subject<number> = {
     f === 'read' || f === 'add-and-get' ? (pick % 4) - 1 : given,
 }
 
-/** Anybody may release. A call with the value 5 meets a mutex that forgot whether it is held. */
+/** Any process may release. A call with the value 5 always succeeds, which simulates a broken mutex. */
 const mutexSubject: Subject<boolean> = {
   model: mutex,
   initial: false,
@@ -115,7 +115,7 @@ const mutexSubject: Subject<boolean> = {
   wrong: () => null,
 }
 
-/** Tokens that a wrong lock gives out are small; who calls is not known here, so anybody may release. */
+/** Wrong results are small tokens or null. `perform` does not know the caller, so any process may release. */
 const lockSubject: Subject<{ readonly held: boolean; readonly token: number }> = {
   model: lock,
   initial: { held: false, token: 0 },
@@ -166,7 +166,7 @@ const multiRegisterSubject: Subject<Registers> = {
     ]),
 }
 
-/** One of each model here, by its name. */
+/** One subject for each model in this file. */
 export const collectionSubjects: readonly Subject<unknown>[] = [
   ...collections,
   setSubject,

@@ -1,4 +1,4 @@
-/** For tests: how operations of each data type are drawn, and what one that works right answers. */
+/** Operation generators and correct implementations for testing registers and key-value stores. */
 import fc from 'fast-check'
 import casRegister from '../models/cas-register.ts'
 import kv from '../models/kv.ts'
@@ -7,7 +7,7 @@ import type { Subject } from './histories.ts'
 
 type Value = number | null
 const value = fc.nat(2)
-/** A compare-and-set register; a refused one may tell what it saw. */
+/** A compare-and-set register. A failed compare-and-set may report the value that it found. */
 export const casSubject: Subject<Value> = {
   model: casRegister,
   initial: null,

@@ -1,20 +1,20 @@
 /**
- * Transactional histories in short, as Elle's tests write them: "ax1ry12" appends 1 to x and reads y = [1 2],
- * "wx1ry2" writes 1 to x and reads y = 2, "rx" reads nothing. Keys are letters, elements digits.
+ * A compact notation for transactions, as in Elle's tests. "ax1ry12" appends 1 to x and reads y = [1 2]; "wx1ry2" writes 1
+ * to x and reads y = 2; "rx" reads x = null. Keys are letters, and list elements are digits.
  */
 import { type EventInput, History } from '../core/history/history.ts'
 import type { DataType } from '../transactions/isolation/initial.ts'
 
 export type MicroOperation = readonly [f: string, key: string, value: unknown]
 
-/** One transaction, the type of its completion (`none`: there is none) and its process. */
+/** A transaction with its completion type and its process. The type `none` means that it never completes. */
 export interface Txn {
   readonly text: string
   readonly type?: 'ok' | 'fail' | 'info' | 'none'
   readonly process?: number
 }
 
-/** The micro-operations of a text. */
+/** Parses the compact notation. */
 export const microOperations = (type: DataType, text: string): readonly MicroOperation[] =>
   [...text.matchAll(/([arw])([a-z])(\d*)/g)].map(([, f, key, digits]) => {
     if (f === 'a') return ['append', key!, Number(digits)]
@@ -23,11 +23,11 @@ export const microOperations = (type: DataType, text: string): readonly MicroOpe
     return ['r', key!, type === 'list-append' ? [...digits!].map(Number) : Number(digits)]
   })
 
-/** What a transaction invokes: reads have not read yet. */
+/** The value of the invocation, in which the results of reads are still null. */
 export const asked = (value: readonly MicroOperation[]): readonly MicroOperation[] =>
   value.map(([f, key, given]) => [f, key, f === 'r' ? null : given])
 
-/** How histories of a data type are written. */
+/** Returns history builders for one data type. */
 export const historiesOf = (type: DataType) => {
   const event = ({ text, process }: Txn, at: number, kind: EventInput['type']): EventInput => {
     const value = microOperations(type, text)
@@ -37,7 +37,7 @@ export const historiesOf = (type: DataType) => {
   const ending = (txn: Txn, at: number): EventInput[] =>
     txn.type === 'none' ? [] : [event(txn, at, txn.type ?? 'ok')]
   return {
-    /** All transactions at once: all begin before any ends. Each has a process of its own unless it says so. */
+    /** All transactions begin before any completes. By default, each has its own process. */
     concurrent: (...txns: readonly (Txn | string)[]): History => {
       const all = txns.map(normal)
       return History.from([

@@ -1,17 +1,17 @@
 /**
- * For tests: random histories of collections into which every element is put once. A removal takes from a right object at its
- * invocation or its completion, and some answers are then exchanged for those of other elements, or for none.
+ * Random test histories of collections in which each element is inserted once. Operations are applied to a correct
+ * collection at their invocation or their completion. Some results are then replaced with another element, or with null.
  */
 import fc from 'fast-check'
 import { History } from '../core/history/history.ts'
 import { play } from './interleavings.ts'
 import type { CollectionKind } from './subjects-collections.ts'
 
-/** How many of 100 answers are made wrong, and how many outcomes unknown. */
+/** The percentages of corrupted results and of indeterminate operations. */
 interface Faults {
   readonly wrong: number
   readonly unknown: number
-  /** How many of 100 removals are peeks instead. */
+  /** The percentage of removals that are replaced with peeks. */
   readonly peeks?: number
 }
 

@@ -1,17 +1,17 @@
 /**
- * For tests: random small histories of registers whose installed values never repeat. Compare-and-sets
- * build chains, some outcomes stay unknown, some answers are wrong.
+ * Small random test histories of registers in which written values are unique. Compare-and-sets form chains, some operations
+ * are indeterminate, and some results are wrong.
  */
 import fc from 'fast-check'
 import { History } from '../core/history/history.ts'
 import { play } from './interleavings.ts'
 import { casSubject } from './subjects.ts'
 
-/** How often things happen, in percent: outcomes that stay unknown, and answers that are wrong. */
+/** `unknown` and `wrong` are the percentages of indeterminate operations and of wrong results. */
 export interface Odds {
   readonly unknown: number
   readonly wrong: number
-  /** Whether a compare-and-set that failed tells what it saw. */
+  /** Whether a failed compare-and-set reports the value that it found. */
   readonly tells: boolean
 }
 
@@ -26,7 +26,7 @@ export const uniqueHistories = (
         thread: fc.nat(3),
         f: fc.constantFrom('read', 'read', 'write', 'cas', 'cas'),
         key: fc.nat(5),
-        // Which value a compare-and-set expects: mostly the one that is there.
+        // Selects the value that a compare-and-set expects, usually the current one.
         expects: fc.nat(9),
         early: fc.boolean(),
         fate: fc.nat(99),

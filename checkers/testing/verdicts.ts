@@ -1,7 +1,7 @@
-/** What tests ask of verdicts. */
+/** Test helpers for inspecting verdicts. */
 import type { Verdict } from '../core/checker.ts'
 
-/** The types of a verdict's anomalies, as they are told. */
+/** The types of a verdict's anomalies, in reported order. */
 export const typesOf = (verdict: Verdict): readonly string[] =>
   verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []
 

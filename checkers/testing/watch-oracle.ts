@@ -1,4 +1,4 @@
-/** For tests: the guarantees of watches (etcd.io, learning/api_guarantees) carried out literally, to compare the checker with. */
+/** A brute-force test oracle for the watch checker, written straight from etcd's guarantees (etcd.io, learning/api_guarantees). */
 import type { History, Operation } from '../core/history/history.ts'
 import type { Change } from '../data-types/watch/events.ts'
 
@@ -23,7 +23,10 @@ const reportsOf = ({ notices }: Call) =>
 const lastOf = ({ from, notices }: Call): number =>
   Math.max(from - 1, ...notices.map(([revision]) => revision))
 
-/** The types of all violations of a history without faults, where a watch has no time to report the last changes. */
+/**
+ * Returns the types of all violations. Assumes a history without faults, and gives a watch no grace period for the last
+ * changes.
+ */
 export const watchViolations = (history: History): ReadonlySet<string> => {
   const all = [...history.operations()]
   const okay = all.filter(({ outcome }) => outcome === 'ok')
@@ -82,7 +85,7 @@ export const watchViolations = (history: History): ReadonlySet<string> => {
         )
     }
     find('altered', isAltered(call, all, has))
-    // The rest is about the last call of a watch.
+    // The remaining check applies only to the last call of a watch.
     const own = calls.filter((one) => one.operation.invoke.process === operation.invoke.process)
     const place = own.indexOf(call)
     if (call.opens || place === 0 || own[place + 1]?.opens === false) continue
@@ -97,7 +100,7 @@ export const watchViolations = (history: History): ReadonlySet<string> => {
   return found
 }
 
-/** Whether a value that only one write had is reported at another revision, or without the other values of that write. */
+/** Whether a uniquely written value is reported at the wrong revision, or without the other values of the same write. */
 const isAltered = (
   call: Call,
   all: readonly Operation[],
@@ -118,7 +121,7 @@ const isAltered = (
   )
 }
 
-/** What the notices of one call violate. */
+/** The ordering, duplication and atomicity violations among the notifications of one call. */
 const misplaced = (call: Call): readonly string[] =>
   reportsOf(call).flatMap(({ revision, changes, at }) => {
     const before = reportsOf(call).filter((one) => one.at < at)

@@ -1,14 +1,14 @@
-/** For tests: random small histories of registers in which reads return anything that anyone writes. */
+/** Small random test histories of registers, in which a read may return any value written to its key. */
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 
 interface Shape {
   readonly operations: number
-  /** Whether every write has a value of its own. */
+  /** Whether written values are unique. */
   readonly unique: boolean
   /** Of twenty operations, how many are indeterminate. */
   readonly indeterminate: number
-  /** Whether the order of events says nothing about the answers, and a failed compare-and-set may not tell what it saw. */
+  /** If true, reads return future writes as freely as past ones, and a failed compare-and-set may omit the value that it found. */
   readonly isTimeless?: boolean
 }
 
@@ -43,11 +43,11 @@ const play = (
   const processes = [0, 1, 2]
   return steps.flatMap((step, at): EventInput[] => {
     const key = keyOf(step)
-    // A few read from the future, the initial value late, or a value from nowhere.
+    // A few operations observe a future write, a stale initial value, or a value that was never written.
     const past = written(key, isTimeless || step.pick % 10 === 0 ? steps.length : at)
     const seen = past.length === 0 || step.pick % 7 === 0 ? [null, ...past] : past
     const drawn = step.pick >= 995 ? 99 : seen[step.pick % seen.length]!
-    // Where values are unique, no compare-and-set is from a value to itself.
+    // With unique values, a compare-and-set never expects the value that it writes.
     const saw = unique && step.f === 'cas' && drawn === newValue(at) ? null : drawn
     const process = processes[step.session]!
     const value = step.f === 'read' ? null : step.f === 'write' ? newValue(at) : [saw, newValue(at)]

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 import { asked, microOperations } from './transactions.ts'
 
-/** Reads see what is written somewhere, or nil. Some transactions overlap all that follow, some fail. */
+/** Each read returns 1 or nil at random. Some transactions fail, and some overlap all later ones. */
 export const writtenOnceHistories: fc.Arbitrary<History> = fc
   .array(
     fc.record({

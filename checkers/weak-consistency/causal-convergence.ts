@@ -1,11 +1,10 @@
 /**
- * Causal convergence (CCv; Bouajjani, Enea, Guerraoui and Hamza, POPL 2017): causal consistency, and
- * all replicas order the writes alike. There is one total order of all operations that holds the order
- * of cause and effect, and every read returns the value of the last write of its key, in that order,
- * among the operations that precede it causally. What Viotti and Vukolić (2016) call causal consistency
- * is this.
+ * Causal convergence (CCv; Bouajjani, Enea, Guerraoui and Hamza, POPL 2017): causal consistency in which all replicas order
+ * the writes the same way. One total order of all operations extends the causal order, and every read returns the write to
+ * its key that is last in that order among the writes in the read's causal past. Viotti and Vukolić (2016) call this model
+ * causal consistency.
  *
- * Decided exactly in O(n · sessions) where each value of a key is written once.
+ * Decided exactly in O(n · sessions) if each value of a key is written once.
  */
 import type { CheckerPlugin } from '../core/checker.ts'
 import { defineLevel } from './causality/define-level.ts'

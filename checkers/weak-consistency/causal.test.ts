@@ -18,7 +18,7 @@ const shapes = {
   'histories full of indeterminate operations': { operations: 6, unique: true, indeterminate: 8 },
 } as const
 
-describe('where every value is written once, a level agrees with its definition and its proofs are smallest', () => {
+describe('with unique values, each level matches its definition and gives minimal proofs', () => {
   for (const name of names)
     for (const [kind, shape] of Object.entries(shapes))
       test(`${name}, on ${kind}`, () => {
@@ -40,9 +40,9 @@ describe('where every value is written once, a level agrees with its definition 
 })
 
 /**
- * The operations alone violate the level, and do not without any one of them; save that without what a
- * remaining one read from they would show a read from thin air. A compare-and-set whose source is not
- * among them counts only as a write.
+ * Asserts that the proof violates the level by itself and that no operation can be dropped. Writes that another operation of
+ * the proof read from are exempt, since dropping them would create a thin-air read. A compare-and-set whose source is not in
+ * the proof counts only as a write.
  */
 const expectSmallest = (
   history: History,
@@ -67,7 +67,7 @@ const expectSmallest = (
   }
 }
 
-/** What each operation saw and left, with its key. */
+/** The key and value that each operation read and wrote. */
 const valuesOf = (history: History) =>
   [...history.operations()].map(({ invoke: { f, key, value, index }, completion }) => {
     const [from, to] = f === 'cas' ? (value as number[]) : []
@@ -100,7 +100,7 @@ const asWrites = (history: History): History => {
   )
 }
 
-describe('where values are written more than once, a level is never wrong', () => {
+describe('with repeated values, each level matches its definition or returns unknown', () => {
   for (const name of names)
     test(name, () => {
       const { plugin, holds }: Level = levels[name]
@@ -121,7 +121,7 @@ describe('where values are written more than once, a level is never wrong', () =
     })
 })
 
-/** What is implied by each level, by the definitions of this house. */
+/** The levels that each level implies, as schism defines them. */
 const implied: Partial<Record<LevelName, readonly LevelName[]>> = {
   'causal-memory': ['causal', 'pram', 'writes-follow-reads'],
   'causal-convergence': ['causal', 'read-your-writes', 'monotonic-writes', 'writes-follow-reads'],
@@ -131,7 +131,7 @@ const implied: Partial<Record<LevelName, readonly LevelName[]>> = {
   'writes-follow-reads': ['monotonic-reads'],
 }
 
-describe('a level implies', () => {
+describe('implications between levels', () => {
   const judge = (name: LevelName, history: History) =>
     levels[name].plugin.check(history, unlimited).valid
 
@@ -152,7 +152,7 @@ describe('a level implies', () => {
       )
     })
 
-  test('linearizability implies all', () => {
+  test('a linearizable history violates no level', () => {
     let linearizable = 0
     fc.assert(
       fc.property(randomHistories(casSubject, 6), (history) => {

@@ -1,11 +1,10 @@
 /**
- * Causal consistency, the weakest of the three that Bouajjani, Enea, Guerraoui and Hamza tell apart
- * (POPL 2017): there is an order of cause and effect that holds program order, and every read returns
- * what some order of the operations before it would return; each read may choose an order of its own.
- * So two concurrent writes may be seen now in one order, now in the other, even by one session.
+ * Causal consistency (CC), the weakest of the three variants in Bouajjani, Enea, Guerraoui and Hamza (POPL 2017): a causal
+ * order extends program order, and every read is explained by some serialization of its causal past. Each read may use a
+ * different serialization, so even a single session may see two concurrent writes first in one order and then in the other.
  *
- * Decided exactly in O(n · sessions) where each value of a key is written once, by the absence of the
- * bad patterns in `causality/patterns.ts`.
+ * Decided exactly in O(n · sessions) if each value of a key is written once, by searching for the bad patterns in
+ * `causality/patterns.ts`.
  */
 import type { CheckerPlugin } from '../core/checker.ts'
 import { defineLevel } from './causality/define-level.ts'

@@ -1,12 +1,11 @@
 /**
- * Consistent prefix (Terry, "Replicated data consistency explained through baseball", 2013) with monotonic
- * reads: there is one order of all writes of all keys that keeps the program order of each session's writes. A
- * read sees a prefix of it, and later reads of a session see the same or a longer prefix. A session need not
- * see its own writes. A successful compare-and-set is a write that compares with what precedes it in the order;
- * a failed one is a read.
+ * Consistent prefix (Terry, "Replicated data consistency explained through baseball", 2013) with monotonic reads: there is
+ * one order of all writes of all keys that keeps the program order of each session's writes. A read sees a prefix of it, and
+ * later reads of a session see the same or a longer prefix. A session need not see its own writes. A successful
+ * compare-and-set is a write that compares with what precedes it in the order; a failed one is a read.
  *
- * That is sequential consistency of the history in which the reads of each session are a process of their own,
- * and it is decided as such.
+ * This equals sequential consistency once each session's reads are moved to a separate process, so the checker rewrites the
+ * history that way and runs the sequential checker.
  */
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { FAIL, type History, HistoryBuilder, NONE } from '../core/history/history.ts'
@@ -17,7 +16,7 @@ import { sequential } from '../strong-consistency/sequential/index.ts'
 import { act, actor } from './causality/describe-operation.ts'
 import { sessionsOf, THIN_AIR, withWitnesses } from './causality/sessions.ts'
 
-/** Against a model of registers, or why not. */
+/** Returns the checker for a register model, or the reason why another model is not supported. */
 const against = (model: Model): Checker | string =>
   model.registers === undefined
     ? `only histories of registers can be judged, and the model ${model.name} is none`
@@ -33,7 +32,7 @@ const consistentPrefix =
     return { ...verdict, anomalies: [told(first), ...rest.map(told)] }
   }
 
-/** The history with two processes for each one: what changes registers, and what only reads them. */
+/** Splits each process in two: one for its writes, and one for its reads and failed compare-and-sets. */
 const readersApart = (history: History): History => {
   const { columns, length, fs } = history
   const apart = new HistoryBuilder()
@@ -46,7 +45,7 @@ const readersApart = (history: History): History => {
       partner === NONE ? NONE : Math.max(columns.type[position]!, columns.type[partner]!)
     const f = fs[columns.f[position]!]
     const reads = f === 'read' || (f === 'cas' && outcome === FAIL)
-    // Numbered anew: twice the largest number of a process is beyond its column.
+    // Renumber first: doubling a large process ID could overflow its column.
     const number = numbers.get(event.process) ?? numbers.size
     numbers.set(event.process, number)
     apart.add({ ...event, process: number * 2 + (reads ? 1 : 0) })
@@ -54,7 +53,7 @@ const readersApart = (history: History): History => {
   return apart.build()
 }
 
-/** The same proof in the words of the history as it was. */
+/** Restates a proof in terms of the original history and its process IDs. */
 const describeAnomaly = (
   history: History,
   settings: RegisterSettings,
@@ -75,8 +74,8 @@ const describeAnomaly = (
 }
 
 /**
- * The operations of a proof, and for the indeterminate ones what shows that they happened; and whether one
- * observed what nothing wrote.
+ * The operations of a proof, plus the reads that show that its indeterminate operations took effect. `invented` is true if
+ * the proof contains a thin-air read.
  */
 const proofRows = (
   all: Registers,

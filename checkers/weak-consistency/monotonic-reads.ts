@@ -1,8 +1,7 @@
 /**
- * Monotonic reads (Terry et al. 1994): the reads of a session never go back. In each session, and for each key,
- * a read must not return a value that the session read before it read another one, nor the initial value after
- * another one. Sessions may see writes in different orders, unlike in Viotti and Vukolić (2016); causal
- * convergence has one order for all.
+ * Monotonic reads (Terry et al. 1994): the reads of a session never go back. In each session, and for each key, once a read
+ * has returned a new value, no later read may return an earlier one or the initial value. Sessions may see writes in
+ * different orders, unlike in Viotti and Vukolić (2016); causal convergence has one order for all.
  *
  * Decided exactly in O(n) if each value of a key is written once.
  */

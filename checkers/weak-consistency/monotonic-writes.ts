@@ -1,7 +1,7 @@
 /**
- * Monotonic writes (Terry et al. 1994): a session that sees a write also sees the earlier writes of the same
- * session. Only monotonic reads can show this, so both are checked. Sessions may see writes of different
- * sessions in different orders; `causality/session-guarantees.ts` has the definition.
+ * Monotonic writes (Terry et al. 1994): a session that sees a write also sees the earlier writes of the same session. A
+ * violation is observable only if reads are monotonic, so monotonic reads is checked too. Sessions may see writes of
+ * different sessions in different orders; `causality/session-guarantees.ts` has the definition.
  *
  * Decided exactly in O(n · sessions) if each value of a key is written once.
  */

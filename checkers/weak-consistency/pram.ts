@@ -1,9 +1,9 @@
 /**
- * PRAM, pipelined RAM or FIFO consistency (Lipton and Sandberg 1988): for every session there is one order
- * of all writes and of its own reads that holds the program order of every session, in which each of its
- * reads returns the last write of its key. Sessions may disagree on the order of writes of different ones.
+ * PRAM, also called pipelined RAM or FIFO consistency (Lipton and Sandberg 1988): each session can arrange all writes and
+ * its own reads in one order that respects every session's program order, so that each read returns the last write to its
+ * key. Sessions may disagree on the order of writes that come from different sessions.
  *
- * Decided exactly where each value of a key is written once; see `causality/session-orders.ts` for the cost.
+ * Decided exactly if each value of a key is written once; see `causality/session-orders.ts` for the cost.
  */
 import type { CheckerPlugin } from '../core/checker.ts'
 import { defineLevel } from './causality/define-level.ts'

@@ -5,7 +5,7 @@ import type { Model } from '../core/model.ts'
 import { explainNoSuccess } from '../run/stats.ts'
 import { getRecorded, readOperation } from '../shared/part.ts'
 
-/** Makes a checker answer `unknown` instead of valid where no operation of the history shows a state. */
+/** Makes a checker answer `unknown` instead of valid if no operation in the history observed the state. */
 export const unknownIfVacuous = (check: Checker, model: Model): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
@@ -14,7 +14,7 @@ export const unknownIfVacuous = (check: Checker, model: Model): Checker =>
     return { ...verdict, valid: 'unknown', reason, code: 'vacuous' }
   }, check)
 
-/** Whether the answer to some operation could have been wrong. O(operations before the first such one) */
+/** Whether some operation's result could have revealed a violation. Stops at the first such operation. */
 const asks = (history: History, model: Model): boolean => {
   const { type, process, partner } = history.columns
   for (let position = 0; position < history.length; position++) {
@@ -26,7 +26,7 @@ const asks = (history: History, model: Model): boolean => {
   return false
 }
 
-/** Whether an operation that happened shows more than that: by what it answered, or because it is not always possible. */
+/** Whether a completed operation constrains the state, either through its result or because it is not legal in every state. */
 const mayBeWrong = (history: History, model: Model, position: number, op: unknown): boolean => {
   if (model.pure(op)) return true
   const silent = { ...getRecorded(history, position), outcome: 'info', result: undefined } as const

@@ -1,7 +1,7 @@
 /**
- * Writes follow reads (Terry et al. 1994), or session causality: a session that sees a write also sees what its
- * writer had read before. Only monotonic reads can show this, so both are checked. Sessions may see writes in
- * different orders; `causality/session-guarantees.ts` has the definition.
+ * Writes follow reads (Terry et al. 1994), or session causality: a session that sees a write also sees what its writer had
+ * read before. A violation is observable only if reads are monotonic, so monotonic reads is checked too. Sessions may see
+ * writes in different orders; `causality/session-guarantees.ts` has the definition.
  *
  * Decided exactly in O(n · sessions) if each value of a key is written once.
  */

@@ -1,12 +1,12 @@
 /**
- * Values that transactions write, as codes of 32 bits that are equal exactly when the values are. Small whole
- * numbers are their own codes; other values have the code of the place where they are kept.
+ * Interns the values that transactions write as 32-bit codes. Two codes are equal exactly when their values are. A small
+ * integer is its own code; the code of any other value is derived from its index in a table.
  */
 import { type Primitive, primitive } from '../primitive.ts'
 
 /** The code of null. */
 export const NULL_CODE = -(2 ** 31)
-/** Codes from here on are places in `others`; numbers as far from zero are kept there, too. */
+/** Codes from this one up refer to `others`. Integers of this magnitude or more are stored there too. */
 const FIRST_PLACE = 2 ** 30
 
 export class Elements {
@@ -20,7 +20,7 @@ export class Elements {
     return value === null ? NULL_CODE : this.place(value)
   }
 
-  /** The value that a code stands for: the first one of those that are equal. */
+  /** Decodes a code. Of several equal values, it returns the first that was interned. */
   value(code: number): unknown {
     if (code === NULL_CODE) return null
     return code < FIRST_PLACE ? code : this.others[code - FIRST_PLACE]

@@ -1,10 +1,10 @@
 /**
- * Histories in Jepsen's terms. A history is a list of events. A client's operation is an invocation and at most one
- * completion: `ok` happened, `fail` did not, `info` may have happened or may still happen, as may an operation without one.
+ * Histories, as in Jepsen. A history is a list of events. A client operation is an invocation and at most one completion:
+ * `ok` took effect, `fail` did not, and `info` is indeterminate. An operation that never completes is indeterminate too.
  *
- * A `History` is columnar inside (typed arrays, interned keys, each invocation paired with its
- * completion once), so that millions of events are cheap. It cannot be built from ill-formed input:
- * `HistoryBuilder.add` refuses an event that breaks a rule and says which.
+ * A `History` is stored in columns (typed arrays, interned keys, each invocation paired with its completion once), so that
+ * millions of events are cheap. It is always well-formed: `HistoryBuilder.add` rejects an event that breaks a rule, and
+ * names the rule.
  */
 
 import { numberFor } from '../maps.ts'
@@ -15,7 +15,7 @@ import { Values } from './values.ts'
 export type OpType = 'invoke' | 'ok' | 'fail' | 'info'
 export type Process = number | 'nemesis'
 
-/** What a generator asks for and a client performs. The meaning depends on `f`, `key` and `value` alone. */
+/** An operation as a generator emits it and a client performs it. Its meaning depends only on `f`, `key` and `value`. */
 export interface Call {
   readonly f: string
   readonly key?: Key
@@ -44,7 +44,7 @@ export class HistoryError extends Error {
   override readonly name = 'HistoryError'
 }
 
-/** The error of an operation that failed for a reason which its history does not hold. */
+/** The placeholder error of a failed operation for which the history records no reason. */
 export const UNEXPLAINED = 'no reason given'
 
 export const INVOKE = 0
@@ -63,7 +63,7 @@ const typeCodes: Readonly<Record<string, number>> = {
 export const NEMESIS = -1
 export { type Key, NONE }
 
-/** The columns of a history; each has one entry an event. */
+/** The columns of a history; each has one entry per event. */
 export interface Columns {
   readonly index: Float64Array
   readonly time: Float64Array
@@ -73,7 +73,7 @@ export interface Columns {
   readonly f: Uint16Array
   /** Index into `keys`, or NONE. */
   readonly key: Int32Array
-  /** Position of the other event; NONE for an invocation that never completed, and for the nemesis' events. */
+  /** Position of the matching invocation or completion; NONE for an invocation that never completed, and for nemesis events. */
   readonly partner: Int32Array
   readonly value: Values
 }
@@ -81,7 +81,7 @@ export interface Columns {
 /** A history, as a checker gets it: `operations()` pairs invocations with completions. `History.from` builds one. */
 export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>> {
   private hasTimes: boolean | undefined
-  /** False if only the events of each process are in their true order. Checkers do not look at it: their caller must. */
+  /** False if events are ordered only within each process. Checkers ignore this flag, so their caller must check it. */
   hasRealTime = true
 
   constructor(
@@ -91,7 +91,7 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
     readonly keys: readonly Key[],
     /** Index into `nodeNames` of each event, or NONE. */
     private readonly node: Int32Array,
-    /** All nodes that events name; a part of a history has those of the whole. */
+    /** All nodes that events name. A subhistory shares the list of the full history. */
     readonly nodeNames: readonly string[],
     private readonly errors: ReadonlyMap<number, string>,
   ) {}
@@ -116,13 +116,13 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
     } as HistoryEvent<C>
   }
 
-  /** Whether events have times of their own; in foreign histories the place may stand for the time. */
+  /** Whether events have real timestamps. In an imported history, the time may just be the position. */
   get timed(): boolean {
     this.hasTimes ??= this.columns.time.some((time, position) => time !== position)
     return this.hasTimes
   }
 
-  /** When the event at a position happened, in words: `12.410 s`, or `event 7` without times. */
+  /** Formats the time of the event at a position: `12.410 s`, or `event 7` if the history has no timestamps. */
   moment(position: number, digits = 3): string {
     return this.timed
       ? `${(this.columns.time[position]! / 1e9).toFixed(digits)} s`
@@ -134,7 +134,7 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
     return this.errors.get(position)
   }
 
-  /** The client operation whose invocation stands at a position. */
+  /** The client operation that is invoked at a position. */
   operation(position: number): Operation<C> {
     const partner = this.columns.partner[position]!
     const completion = partner === NONE ? undefined : this.event(partner)
@@ -142,15 +142,15 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
     return { invoke: this.event(position), completion, outcome }
   }
 
-  /** The name of the node that the event at a position came from or went to, where the history tells. */
+  /** The node of the event at a position, if the history records it. */
   nodeName(position: number): string | undefined {
     return this.nodeNames[this.node[position]!]
   }
 
   /**
-   * The history of some of the events alone, which keep their indexes and times and have one key at most. O(the part).
-   * @param positions those events, in order: an invocation comes with its completion
-   * @param places by position here: the position in the part
+   * The subhistory of one key, or of events without a key. Events keep their indexes and times. O(positions).
+   * @param positions the events to keep, ascending; an invocation must come with its completion
+   * @param places maps a position in this history to the position in the subhistory
    */
   part(positions: Int32Array, places: Int32Array, key: Key | undefined): History<C> {
     const { columns } = this
@@ -206,7 +206,7 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
       if (type[position] === INVOKE && process[position] !== NEMESIS) yield this.operation(position)
   }
 
-  /** The nemesis' events in order: faults as planned and executed, and what was observed. */
+  /** The nemesis events in order: planned and executed faults, and observations. */
   *nemesis(): IterableIterator<HistoryEvent> {
     const { process } = this.columns
     for (let position = 0; position < this.length; position++)
@@ -221,7 +221,7 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
   }
 }
 
-/** An event before it has its place: `index` and `time` default to the position. */
+/** An event to be added to a history: `index` and `time` default to its position. */
 export type EventInput<C extends Call = Call> = C & {
   readonly index?: number
   readonly time?: number
@@ -287,8 +287,8 @@ export class HistoryBuilder<C extends Call = Call> {
   }
 
   /**
-   * Takes the key out of every client's value, for formats that write both as one; `split` leaves a
-   * value alone by undefined. O(n), once, before `build`.
+   * Splits each client value into a key and a value, for formats that record both as one tuple. If `split` returns
+   * undefined, the value is unchanged. O(n). Call it once, before `build`.
    */
   separate(split: (value: unknown) => readonly [key: Key, value: unknown] | undefined): void {
     this.value = this.value.map((value, position) => {
@@ -300,9 +300,9 @@ export class HistoryBuilder<C extends Call = Call> {
   }
 
   /**
-   * For formats in which a failure only says that the operation did not happen: one without an error gets `UNEXPLAINED` as its
-   * error, so that no model or checker takes it for an answer (that a queue was empty), unless it is a compare-and-set with
-   * the value that it saw. O(n), once, before `build` and after `separate`.
+   * For formats in which `fail` only means that the operation did not take effect. Sets the error `UNEXPLAINED` on each
+   * failure without an error, so that no checker reads it as an observation, such as "the queue was empty". A
+   * compare-and-set that records the value it saw is left alone. O(n). Call it once, after `separate` and before `build`.
    */
   explainFailures(): void {
     const cas = this.fIds.get('cas')
@@ -363,7 +363,7 @@ export class HistoryBuilder<C extends Call = Call> {
     return this.fs[this.f[position]!]!
   }
 
-  /** A history of 65,536 kinds of operation is no history of a system, and the column has 16 bits. */
+  /** The `f` column has 16 bits. No real system has more than 65,536 kinds of operation. */
   private internF(f: string): number {
     const id = numberFor(this.fIds, f)
     if (id === this.fs.length) {

@@ -1,37 +1,39 @@
 /**
- * The lists that transactions read. Reads of one key are nearly always prefixes of each other, so each key has a
- * spine, the longest of them, and a read is a spine with a length. A read that is no prefix of a spine gets one of
- * its own.
+ * Stores the lists that transactions read, with shared prefixes. Reads of one key are nearly always prefixes of each other,
+ * so only the longest is stored. It is called a spine, and a read is a spine and a length.
+ *
+ * For example, [1], [1, 2, 3] and [1, 2] share the spine [1, 2, 3], with the lengths 1, 3 and 2. The read [1, 4] diverges,
+ * so it starts a second spine.
  */
 import { Elements } from './elements.ts'
 import { doubled, Ints, NONE } from './typed-arrays.ts'
 
-/** How many spines of a key are compared with a list before it gets one of its own: the newest ones. */
+/** A list is compared with this many of its key's newest spines before it starts a new one. */
 const TRIES = 4
 const SMALLEST = 8
 
 export class Lists {
   /** The codes of the elements of all spines. */
   items = new Int32Array(1024)
-  /** Where each spine begins in `items`, and how long it is. */
+  /** The start of each spine in `items`, and its length. */
   readonly start = new Ints()
   readonly length = new Ints()
   /** The key of each spine. */
   readonly key = new Ints()
   private readonly capacity = new Ints()
-  /** The newest spine of each key, and the one before each spine. */
+  /** A linked list of spines per key: `newest` is its head, and `older` is the next pointer. */
   private readonly newest = new Ints()
   private readonly older = new Ints()
   private used = 0
 
   constructor(private readonly elements: Elements = new Elements()) {}
 
-  /** How many spines there are. */
+  /** The number of spines. */
   get size(): number {
     return this.start.length
   }
 
-  /** The spine that a list of a key is a prefix of, from now on. O(list) */
+  /** Returns a spine that has the list as a prefix; extends or creates one if necessary. O(list) */
   add(key: number, list: readonly unknown[]): number {
     while (this.newest.length <= key) this.newest.push(NONE)
     let spine = this.newest.items[key]!
@@ -58,7 +60,7 @@ export class Lists {
     return Array.from(this.codes(spine, length), (code) => this.elements.value(code))
   }
 
-  /** How many elements a list begins with as the spine does. */
+  /** The length of the common prefix of the spine and the list. */
   private common(spine: number, list: readonly unknown[]): number {
     const { items, elements } = this
     const start = this.start.items[spine]!

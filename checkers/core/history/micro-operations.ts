@@ -1,6 +1,6 @@
 /**
- * The values of transactions, lists of micro-operations `[f, key, value]`, in columns, because ten million small lists
- * on the heap would take gigabytes. A transaction is a range of the columns.
+ * Stores transactions, which are lists of micro-operations `[f, key, value]`, in columns. Ten million small arrays on the
+ * heap would take gigabytes. A transaction is a range of rows.
  */
 
 import { numberFor } from '../maps.ts'
@@ -11,13 +11,13 @@ import { doubled, Ints, NONE } from './typed-arrays.ts'
 /** The name of a register, a list or a queue. */
 export type Key = string | number
 
-/** In the column `length`: the value is a scalar, and the column `value` holds its code. */
+/** Marks a scalar in the `length` column. The `value` column then holds the scalar's code. */
 export const SCALAR = -1
-/** Names of micro-operations that the column has room for. */
+/** The `f` column has 8 bits. */
 const MOST_NAMES = 256
 
 export class MicroOperations {
-  /** How many micro-operations there are; the columns may be longer. */
+  /** The number of micro-operations; the columns may be longer. */
   used = 0
   /** Index into `fs`. */
   f = new Uint8Array(64)
@@ -40,22 +40,21 @@ export class MicroOperations {
     this.begin.push(0)
   }
 
-  /** The first micro-operation of a transaction. */
+  /** The index of a transaction's first micro-operation. */
   first(transaction: number): number {
     return this.begin.items[transaction]!
   }
 
-  /** Behind its last one. */
+  /** The index after its last micro-operation. */
   end(transaction: number): number {
     return this.begin.items[transaction + 1]!
   }
 
-  /** How many it has. */
   count(transaction: number): number {
     return this.end(transaction) - this.first(transaction)
   }
 
-  /** Takes a value in; its number, or NONE when it is no list of micro-operations. O(value) */
+  /** Stores a transaction and returns its number, or NONE if the value is not a list of micro-operations. O(value) */
   push(value: readonly unknown[]): number {
     if (value.length === 0) return NONE
     const { used } = this
@@ -67,7 +66,7 @@ export class MicroOperations {
     return this.begin.push(this.used) - 1
   }
 
-  /** A transaction as the lists that it was. */
+  /** Decodes a transaction into a list of micro-operations. */
   at(transaction: number): readonly unknown[] {
     const steps: unknown[] = []
     for (let at = this.first(transaction); at < this.end(transaction); at++)
@@ -75,7 +74,6 @@ export class MicroOperations {
     return steps
   }
 
-  /** One micro-operation as the list that it was. */
   microOperation(at: number): readonly [f: string, key: Key, value: unknown] {
     const length = this.length[at]!
     const value =

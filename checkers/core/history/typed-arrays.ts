@@ -1,9 +1,9 @@
 /** Typed arrays that grow. */
 
-/** In columns of places: none. */
+/** The null value in a column of indexes. */
 export const NONE = -1
 
-/** A copy of twice the length, or of a length that is enough; what is behind the old end is zero. */
+/** Copies an array into one of twice the length, or of length `enough` if that is more. The new entries are zero. */
 export const doubled = <A extends { readonly length: number; set(from: A): void }>(
   from: A,
   make: new (length: number) => A,
@@ -14,7 +14,7 @@ export const doubled = <A extends { readonly length: number; set(from: A): void 
   return to
 }
 
-/** A list of whole numbers of 32 bits. */
+/** A growable list of 32-bit integers. */
 export class Ints {
   length = 0
 
@@ -23,7 +23,7 @@ export class Ints {
     public items = new Int32Array(16),
   ) {}
 
-  /** Amortised O(1). @returns the place */
+  /** Amortised O(1). @returns the index of the item */
   push(item: number): number {
     if (this.length === this.items.length) this.items = doubled(this.items, Int32Array, 16)
     this.items[this.length] = item

@@ -6,7 +6,7 @@ const small = fc.oneof(fc.integer(), fc.constantFrom(null, 0, -0, 2 ** 31 - 1, -
 const list = fc.array(fc.oneof(small, fc.constant(undefined), fc.double()), { maxLength: 4 })
 const value = fc.oneof(small, fc.constant(undefined), list, fc.anything())
 
-test('gives back what was put in', () => {
+test('every value is read back unchanged', () => {
   fc.assert(
     fc.property(fc.array(value, { maxLength: 50 }), (given) => {
       const values = new Values()
@@ -20,14 +20,14 @@ test('gives back what was put in', () => {
   )
 })
 
-test('grows beyond what it began with', () => {
+test('the column grows beyond its initial capacity', () => {
   const values = new Values()
   for (let n = 0; n < 5000; n++) values.push(n % 3 === 0 ? [n, null, n + 1] : n)
   for (let n = 0; n < 5000; n++)
     expect(values.at(n)).toStrictEqual(n % 3 === 0 ? [n, null, n + 1] : n)
 })
 
-test('a changed copy leaves the first as it was', () => {
+test('map returns a changed copy and leaves the original unchanged', () => {
   const values = new Values()
   for (const one of [[1, 2], 'a', 3]) values.push(one)
   const changed = values.map((one, position) => (position === 0 ? 'b' : one))

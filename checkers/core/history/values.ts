@@ -1,7 +1,6 @@
 /**
- * The values of a history's events. Small whole numbers, null, lists of two or three of those, and transactions
- * are kept in typed arrays, because a million small lists on the heap cost more time than checking the history
- * takes.
+ * The values of a history's events. Small integers, null, pairs and triples of those, and transactions are stored in typed
+ * arrays, because allocating a million small arrays takes longer than checking the history.
  */
 import { MicroOperations } from './micro-operations.ts'
 import { doubled, NONE } from './typed-arrays.ts'
@@ -9,12 +8,12 @@ import { doubled, NONE } from './typed-arrays.ts'
 /** Kinds of value in `Values.kind`. */
 export const ABSENT = 0
 export const NULL = 1
-/** A whole number of 32 bits: the code is the number. */
+/** A 32-bit integer: the code is the number itself. */
 export const NUMBER = 2
-/** Lists of two and three, each a small number or null: the code is the place of the first in `elements`. */
+/** Pairs and triples of small integers or null: the code is the index of the first item in `elements`. */
 export const PAIR = 3
 export const TRIPLE = 4
-/** Anything else: the code is its place in `others`. */
+/** Anything else: the code is its index in `others`. */
 const OTHER = 5
 /** A list of micro-operations: the code is its number in `transactions`. */
 export const TRANSACTION = 6
@@ -22,7 +21,7 @@ export const TRANSACTION = 6
 /** Stands for null in `elements`. */
 export const NULL_ELEMENT = -(2 ** 31)
 
-/** Between which numbers others lie, both included; none do where `least` is the larger. */
+/** An inclusive range of numbers. It is empty if `least` is greater than `greatest`. */
 export interface Span {
   readonly least: number
   readonly greatest: number
@@ -38,7 +37,7 @@ export class Values {
     /** Kind and code of each value; may be longer than `length`. */
     public kind = new Uint8Array(32),
     public code = new Int32Array(32),
-    /** What the lists of two and three hold, one after another. */
+    /** The items of all pairs and triples, concatenated. */
     public elements = new Int32Array(64),
     readonly transactions = new MicroOperations(),
     private readonly others: unknown[] = [],
@@ -65,7 +64,7 @@ export class Values {
     }
   }
 
-  /** The value at a position (0 … length-1); lists of two and three are new ones each time. */
+  /** The value at a position (0 … length-1). Pairs, triples and transactions are allocated on each call. */
   at(position: number): unknown {
     const code = this.code[position]!
     switch (this.kind[position]) {
@@ -86,12 +85,12 @@ export class Values {
     }
   }
 
-  /** Between which numbers all small ones lie, those in lists of two and three included. */
+  /** The range of all small integers, including those in pairs and triples. */
   get span(): Span {
     return { least: this.least, greatest: this.greatest }
   }
 
-  /** How many elements the list at a position has; -1 where there is none. */
+  /** The length of the list at a position, or -1 if the value is not a list. */
   listLength(position: number): number {
     const kind = this.kind[position]
     if (kind === PAIR) return 2
@@ -101,7 +100,7 @@ export class Values {
     return Array.isArray(other) ? other.length : -1
   }
 
-  /** Whether two positions hold the same small number or pair; false says nothing about other values. O(1). */
+  /** A fast path for equality: true if both positions hold the same small integer or pair. False is inconclusive. O(1). */
   isPlainlyEqual(one: number, other: number): boolean {
     const { kind, code, elements } = this
     if (kind[one] !== kind[other]) return false
@@ -111,7 +110,7 @@ export class Values {
     return elements[a] === elements[b] && elements[a + 1] === elements[b + 1]
   }
 
-  /** A copy with every value replaced by what a function makes of it. O(n). */
+  /** Returns a copy with `change` applied to every value. O(n). */
   map(change: (value: unknown, position: number) => unknown): Values {
     const changed = new Values()
     for (let position = 0; position < this.length; position++)
@@ -119,7 +118,7 @@ export class Values {
     return changed
   }
 
-  /** The values at some positions, as a column to read: what codes stand for is shared with this one. O(positions). */
+  /** A read-only column of the values at these positions. It shares its tables with this column. O(positions). */
   pick(positions: Int32Array): Values {
     const { elements, transactions, others } = this
     const kind = new Uint8Array(positions.length)

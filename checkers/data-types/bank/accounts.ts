@@ -1,4 +1,4 @@
-/** What a history of transfers tells about its accounts: which there are from when on, and what reads showed of them. */
+/** Extracts the accounts from a bank history: when each was opened, and which balances each read returned. */
 
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
@@ -6,7 +6,7 @@ import { unexpectedOperation } from '../../shared/define-checker.ts'
 import { fieldsOf } from '../../shared/key-names.ts'
 import type { Meter } from '../../shared/limits.ts'
 
-/** By account; null where a read told that there is none. */
+/** Balances by account; null if the read returned no balance for the account. */
 export type Balances = ReadonlyMap<string, number | null>
 
 export interface Read {
@@ -20,21 +20,21 @@ export interface Read {
 /** An account that clients opened, as positions in the history. */
 export interface Account {
   readonly balance: number
-  /** It may be there from here on: the first invocation of an `open` with it that did not fail. */
+  /** The account may exist from this position on: the first invocation of an `open` of it that did not fail. */
   readonly from: number
-  /** It is there from here on: the first acknowledgement, or the end of the first read that showed it. */
+  /** The account must exist from this position on: the first acknowledgement, or the end of the first read that returned it. */
   known: number
 }
 
 export interface Accounts {
-  /** Empty where a history has no `open` that may have happened: its accounts were there before. */
+  /** Empty if no `open` can have taken effect. The accounts then existed before the history began. */
   readonly opened: ReadonlyMap<string, Account>
   /** Accounts that money was sent to, with the first invocation that may have done so. */
   readonly credited: ReadonlyMap<string, number>
   readonly reads: readonly Read[]
 }
 
-/** O(the length of all reads). @throws NotInModel */
+/** O(total length of the reads). @throws NotInModel */
 export const readAccounts = (history: History, meter: Meter): Accounts => {
   const { type, process, partner, f } = history.columns
   const opened = new Map<string, Account>()
@@ -67,7 +67,7 @@ export const readAccounts = (history: History, meter: Meter): Accounts => {
   return { opened, credited, reads }
 }
 
-/** @param known where the `open` was acknowledged; behind the history where it was not */
+/** @param known the position at which the `open` was acknowledged, or the length of the history if it never was */
 const openAccounts = (
   history: History,
   opened: Map<string, Account>,
@@ -87,7 +87,7 @@ const openAccounts = (
   }
 }
 
-/** By account, from an object or, for accounts that are numbered from 0 on, a list; nothing was there for null. */
+/** Parses balances from an object, or from a list if the accounts are numbered from 0. Null means no accounts. */
 const readBalances = (history: History, position: number): Balances => {
   const value = history.columns.value.at(position) ?? {}
   const entries = typeof value === 'object' ? Object.entries(value) : undefined
@@ -99,7 +99,7 @@ const readBalances = (history: History, position: number): Balances => {
   )
 }
 
-/** The names that the account may have to which money is sent. */
+/** The names under which a read may list the recipient of a transfer. */
 const listReceivers = (value: unknown): readonly string[] => {
   const to = typeof value === 'object' && value !== null && 'to' in value ? value.to : undefined
   return typeof to === 'string' || typeof to === 'number' ? fieldsOf(to) : []

@@ -13,8 +13,8 @@ const opened = ['0 invoke open {"a":10,"b":10}', '0 ok open {"a":10,"b":10}']
 const reading = (...values: readonly string[]) =>
   lines(...opened, ...values.flatMap((value) => ['1 invoke read', `1 ok read ${value}`]))
 
-describe('a bank', () => {
-  test('whose reads show the same total is fine', () => {
+describe('the bank checker', () => {
+  test('accepts reads that all show the same total', () => {
     const verdict = bank(reading('{"a":10,"b":10}', '{"a":4,"b":16}'), unlimited)
     expect(verdict).toEqual({ valid: true, stats: { reads: 2, total: 20 } })
   })
@@ -22,27 +22,27 @@ describe('a bank', () => {
   test.each([
     ['wrong-total', '{"a":4,"b":10}'],
     ['negative-value', '{"a":-1,"b":21}'],
-  ])('%s', (type, value) => {
+  ])('reports %s', (type, value) => {
     expect(typesOf(bank(reading(value), unlimited))).toEqual([type])
   })
 
-  test('may be allowed to show the state before it was opened, but not in the end', () => {
+  test('with staleReads, accepts a read without accounts only if a later read shows them', () => {
     const check = bankWith({}, { staleReads: true })
     expect(check(reading('{}', '{"a":4,"b":16}'), unlimited).valid).toBe(true)
     expect(typesOf(check(reading('{"a":4,"b":16}', '{}'), unlimited))).toContain('missing-account')
   })
 
-  test('may be allowed to be overdrawn', () => {
+  test('accepts a negative balance if that is allowed', () => {
     const history = reading('{"a":-1,"b":21}')
     expect(bankWith({ negative: 'allowed' })(history, unlimited).valid).toBe(true)
   })
 
-  test('without a balance, or with an account that nobody opened', () => {
+  test('reports an account without a balance, and an account that was never opened', () => {
     expect(typesOf(bank(reading('{"a":20,"b":null}'), unlimited))).toEqual(['nil-balance'])
     expect(typesOf(bank(reading('{"a":10,"b":4,"c":6}'), unlimited))).toEqual(['unexpected-key'])
   })
 
-  test('shows the worst read and says how many there are', () => {
+  test('reports the worst read and the number of wrong reads', () => {
     const verdict = bank(reading('{"a":9,"b":10}', '{"a":1,"b":10}', '{"a":10,"b":10}'), unlimited)
     expect(verdict).toMatchObject({
       anomalies: [
@@ -57,7 +57,7 @@ describe('a bank', () => {
     })
   })
 
-  test('that nobody opened has the total that most reads show', () => {
+  test('expects the most frequent total if the history has no open', () => {
     const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
     const history = lines(
       ...read('{"0":5,"1":6}'),
@@ -70,7 +70,7 @@ describe('a bank', () => {
     })
   })
 
-  test('that certainly was not opened so is not held against it', () => {
+  test('ignores an open that failed', () => {
     const history = lines(
       '0 invoke open {"a":1}',
       '0 fail open',
@@ -80,12 +80,12 @@ describe('a bank', () => {
     expect(bank(history, unlimited)).toMatchObject({ valid: true, stats: { total: 5 } })
   })
 
-  test('shows the first of several reads that are equally wrong', () => {
+  test('reports the first of several reads that are equally wrong', () => {
     const verdict = bank(reading('{"a":9,"b":10}', '{"a":10,"b":9}'), unlimited)
     expect(verdict).toMatchObject({ anomalies: [{ ops: [2] }] })
   })
 
-  test('cannot be judged without reads, or by operations that it has not', () => {
+  test('explains why it cannot check a history without reads, or with unknown operations or values', () => {
     expect(bank(lines(...opened), unlimited)).toMatchObject({ reason: 'no read completed' })
     expect(bank(lines('0 invoke push'), unlimited)).toMatchObject({
       reason: expect.stringContaining('f "push": expected "read", "transfer" or "open"'),
@@ -95,7 +95,7 @@ describe('a bank', () => {
     })
   })
 
-  test('shows accounts as a list where they are numbered, and fractions are added up as rounded', () => {
+  test('accepts balances as a list, and tolerates floating-point error', () => {
     const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
     expect(
       bank(lines(...read('[5,5]'), ...read('[4,5]'), ...read('[4,6]')), unlimited),
@@ -104,27 +104,30 @@ describe('a bank', () => {
     expect(bank(fractions, unlimited).valid).toBe(true)
   })
 
-  describe('whose accounts are opened in the history', () => {
+  describe('if the history opens the accounts', () => {
     const open = '0 invoke open {"a":5,"b":5}'
     const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
 
-    test.each(['null', '{}', '{"a":null,"b":null}', '{"a":5}'])('may show %s before', (value) => {
-      const before = lines(open, ...read(value), '0 ok open', ...read('{"a":5,"b":5}'))
-      expect(bank(before, unlimited).valid).toBe(true)
-    })
+    test.each(['null', '{}', '{"a":null,"b":null}', '{"a":5}'])(
+      'a read may return %s while the open is pending',
+      (value) => {
+        const before = lines(open, ...read(value), '0 ok open', ...read('{"a":5,"b":5}'))
+        expect(bank(before, unlimited).valid).toBe(true)
+      },
+    )
 
     test.each([
       ['null', ['missing-account', 'wrong-total']],
       ['{"b":10}', ['missing-account']],
       ['{"a":null,"b":10}', ['nil-balance']],
-    ])('may not show %s afterwards', (value, types) => {
+    ])('a read must not return %s once the open was acknowledged or observed', (value, types) => {
       const after = bank(lines(open, '0 ok open', ...read(value)), unlimited)
       expect(typesOf(after)).toEqual(types)
       const seen = lines(open, ...read('{"a":5,"b":5}'), ...read(value))
       expect(typesOf(bank(seen, unlimited))).toEqual(types)
     })
 
-    test('may get more by transfers, and by opening them one by one', () => {
+    test('transfers and later opens may create more accounts', () => {
       const transfer = (type: string) => `2 ${type} transfer {"from":"a","to":"c","amount":2}`
       const more = ['2 invoke open {"d":4}', '2 ok open']
       const history = (...text: readonly string[]) => lines(open, '0 ok open', ...text)
@@ -138,7 +141,7 @@ describe('a bank', () => {
     })
   })
 
-  test('that does everything right is valid with several keys, and no changed balance escapes', () => {
+  test('accepts a correct bank with several keys, and detects a corrupted balance', () => {
     const change = fc.record({
       key: fc.constantFrom('x', 'y'),
       nth: fc.nat(9),

@@ -1,17 +1,17 @@
 /**
- * Accounts between which money is moved: `open` names the accounts and their balances, `transfer` moves an
- * amount, also to a new account, and `read` returns all balances. As Jepsen's `bank`, where accounts and their
- * total are options.
+ * Jepsen's bank test: transfers move money between accounts, so every read must show the same total. `open` creates accounts
+ * with their balances, `transfer` moves an amount, possibly to a new account, and `read` returns all balances. In Jepsen,
+ * the accounts and their total are options instead.
  *
- * - `missing-account`: a read lacks an account whose `open` was acknowledged, or that another read returned,
- *   before it began.
+ * - `missing-account`: a read lacks an account, although its `open` was acknowledged, or another read returned it, before
+ *   the read began.
  * - `nil-balance`: an account has no balance.
- * - `unexpected-key`: a read returned an account that was neither opened nor sent money to.
- * - `wrong-total`: the balances do not add up to those with which the accounts were opened.
+ * - `unexpected-key`: a read returned an account that was never opened and never received a transfer.
+ * - `wrong-total`: the balances do not add up to the sum of the opening balances.
  * - `negative-value`: a balance is below zero, unless that is allowed.
  *
- * In a history without `open` the total is the option, or the one that most reads show, and accounts without
- * money may disappear. O(reads · accounts).
+ * In a history without `open`, the expected total is the `total` option or else the most frequent total, and empty accounts
+ * may disappear. O(reads · accounts).
  */
 import type { Anomaly, Checker, CheckerPlugin } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -89,7 +89,7 @@ export default {
   configurable: defineOptions(options, (chosen) => bankWith(chosen)),
 } satisfies CheckerPlugin
 
-/** A read that is wrong, the words for it, and how wrong it is. */
+/** An invalid read, with a description of the error and its size. */
 interface WrongRead {
   readonly read: Read
   readonly words: string
@@ -97,8 +97,9 @@ interface WrongRead {
 }
 
 /**
- * Leaves out the reads that lack the accounts although a later read shows them. Read skew may show only some.
- * @param mayGoOn whether that read may still be missing from the history
+ * Drops stale reads that lack the accounts, provided that a later read shows them. Under read skew, a read that shows only
+ * some accounts is dropped too.
+ * @param mayGoOn whether the history is truncated, so that the later read may be missing
  */
 const withoutEarlyStates = (
   { reads, opened }: Accounts,
@@ -112,7 +113,7 @@ const withoutEarlyStates = (
   return reads.filter((read, at) => at > last || showsAccounts(read))
 }
 
-/** The total that most reads show, of several the one that was shown first. */
+/** The most frequent total. On a tie, the total that was read first wins. */
 const findUsualTotal = (reads: readonly Read[]): number | undefined => {
   const shown = new Map<number, number>()
   for (const { total } of reads) shown.set(total, (shown.get(total) ?? 0) + 1)
@@ -122,7 +123,7 @@ const findUsualTotal = (reads: readonly Read[]): number | undefined => {
   )?.[0]
 }
 
-/** What the accounts that were there for a read were opened with. */
+/** The sum of the opening balances of the accounts that the read returned or had to return. */
 const sumOpeningBalances = ({ opened }: Accounts, { position, balances }: Read): number => {
   let total = 0
   for (const [name, { balance, known }] of opened)
@@ -162,7 +163,7 @@ const findNilBalances = ({ opened }: Accounts, read: Read): readonly WrongRead[]
 
 const findWrongTotal = (read: Read, total: number): readonly WrongRead[] => {
   const difference = Math.abs(read.total - total)
-  // Sums of fractions are rounded, each addition by half a unit in the last place at most.
+  // Allow for floating-point error: each addition is off by at most half a unit in the last place.
   const largest = sum([...read.balances.values()].map((balance) => Math.abs(balance ?? 0)))
   if (difference <= largest * read.balances.size * Number.EPSILON) return []
   const words = `shows a total of ${read.total} where it must be ${total}`
@@ -176,7 +177,7 @@ const findNegativeBalances = (read: Read): readonly WrongRead[] => {
   return below.length === 0 ? [] : [{ read, words, badness }]
 }
 
-/** The worst of the reads that are wrong in one way; of several the first. */
+/** Reports the worst read with this type of anomaly. On a tie, it reports the first. */
 const formatWorstRead = (
   history: History,
   type: string,

@@ -1,6 +1,6 @@
 /**
- * Validity and agreement: the last reads of each node show every acknowledged message, and every message that a
- * last read of another node shows.
+ * Checks validity and agreement: the final reads of each node must contain every acknowledged message, and every message in
+ * a final read of another node.
  */
 import { NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
@@ -11,14 +11,14 @@ import { findFinalReads, listNodes, type ReplicaReads } from '../../shared/quies
 import type { Channel, Log } from './channel.ts'
 
 export interface Settled {
-  /** The position from which on the history is at rest. */
+  /** The position after which the history is quiescent. */
   readonly rest: number
   readonly graceMs: number
 }
 
 export interface Missing {
   readonly message: number
-  /** The last read of a node without it. */
+  /** The last read of a node that lacks the message. */
   readonly lacking: Log
   /** A read of another node that shows it, if there is one. */
   readonly holding: Log | undefined
@@ -65,7 +65,7 @@ export const checkAgreement = (
   }
 }
 
-/** Whether a read came so late that it had to show the message. */
+/** Whether `lacking` began at least `graceMs` after the message was acknowledged or another node returned it. */
 const isLate = (
   { acks, history }: Channel,
   message: number,
@@ -80,9 +80,9 @@ const isLate = (
   return (ack !== NONE && isDueAt(ack)) || (holding !== undefined && isDueAt(holding.end))
 }
 
-/** Which nodes show which messages in the end. */
+/** Indexes which nodes have which messages in their final reads. */
 class Holders {
-  /** By message: the number of nodes that show it, and the earliest read of one of these that does. */
+  /** By message: the number of nodes that have it, and the earliest final read of such a node that returned it. */
   private readonly count: Int32Array
   private readonly earliest: (Log | undefined)[]
   private readonly last: readonly { readonly has: ReadonlySet<number>; readonly read: Log }[]

@@ -1,7 +1,4 @@
-/**
- * Describes each type of anomaly of a channel in one sentence, with the fewest operations that prove it for one
- * message.
- */
+/** Formats broadcast anomalies. Each type gets one sentence and a minimal proof for one example message. */
 import type { Anomaly } from '../../core/checker.ts'
 import { show } from '../../core/model.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'

@@ -12,7 +12,7 @@ const seed = 20261121
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
-/** A history of nodes a, b, c from lines `NODE broadcast MESSAGE [after …]` and `NODE read MESSAGE …`, one after another. */
+/** Builds a sequential history from lines `NODE broadcast MESSAGE [after …]` and `NODE read MESSAGE …`. */
 const nodes = (...text: readonly string[]): History =>
   History.from(
     text.flatMap((line, place): EventInput[] => {
@@ -37,7 +37,7 @@ const judge = (promise: BroadcastPromise, ...text: readonly string[]): Verdict =
 describe('reliable broadcast', () => {
   const sent = ['a broadcast 1', 'b broadcast 2']
 
-  test('is valid when everybody delivers everything, in any order', () => {
+  test('is valid when every node delivers every message, in any order', () => {
     const text = [...sent, 'a read 1 2', 'b read 2 1', 'c read 2 1']
     expect(judge('reliable', ...text)).toMatchObject({
       valid: true,
@@ -46,7 +46,7 @@ describe('reliable broadcast', () => {
   })
 
   // Cachin, Guerraoui and Rodrigues, section 3.2: the sender crashes before it has sent to all.
-  test('is violated when some deliver what others do not; best-effort is not', () => {
+  test('is violated when only some nodes deliver a message; best-effort is not', () => {
     const text = ['a broadcast 1', 'b read 1', 'c read']
     expect(found(judge('reliable', ...text))).toMatchObject([
       {
@@ -61,13 +61,13 @@ describe('reliable broadcast', () => {
   })
 
   // Maelstrom's doc/03-broadcast/02-performance.md: messages sent once into a partition.
-  test('has lost what was acknowledged and nobody shows', () => {
+  test('reports an acknowledged message that no node delivers as lost', () => {
     expect(found(judge('reliable', 'a broadcast 1', 'a read', 'b read'))).toMatchObject([
       { type: 'lost', ops: [0, 4], elements: [1] },
     ])
   })
 
-  test('delivers nothing twice and nothing that was not sent', () => {
+  test('reports duplicates and phantoms, as every other promise does', () => {
     for (const promise of promises) {
       expect(found(judge(promise, 'a broadcast 1', 'a read 1 1'))).toMatchObject([
         { type: 'duplicated', ops: [0, 2], elements: [1] },
@@ -78,7 +78,7 @@ describe('reliable broadcast', () => {
     }
   })
 
-  test('cannot be judged where a node is not read in the end', () => {
+  test('cannot be checked if a node has no final read', () => {
     expect(judge('reliable', 'a broadcast 1', 'b read 1')).toMatchObject({
       reason: 'not read in the end: a',
     })
@@ -97,7 +97,7 @@ describe('order', () => {
     expect(judge('reliable', ...sent, 'b read 2 1', 'a read 1 2').valid).toBe(true)
   })
 
-  test('FIFO says nothing of what was under way together', () => {
+  test('FIFO does not order concurrent broadcasts', () => {
     const events: EventInput[] = [
       { process: 0, node: 'a', type: 'invoke', f: 'broadcast', value: 1 },
       { process: 1, node: 'a', type: 'invoke', f: 'broadcast', value: 2 },
@@ -110,8 +110,8 @@ describe('order', () => {
     expect(verdict.valid).toBe(true)
   })
 
-  // Hadzilacos and Toueg 1994, section 4.2: FIFO order alone lets an answer come before what it answers.
-  test('causal order is violated by an answer before what it answers; FIFO order is not', () => {
+  // Hadzilacos and Toueg 1994, section 4.2: FIFO order alone lets a reply overtake the original message.
+  test('causal order is violated when a reply overtakes the original message; FIFO order is not', () => {
     const text = [
       'a broadcast 1',
       'b broadcast 2 after 1',
@@ -131,7 +131,7 @@ describe('order', () => {
     expect(judge('fifo', ...text).valid).toBe(true)
   })
 
-  test('causal order holds along a chain when each step holds', () => {
+  test('causal order is enforced along a chain of three messages', () => {
     const sent = ['a broadcast 1', 'b broadcast 2 after 1', 'c broadcast 3 after 2']
     const all = ['a read 1 2 3', 'b read 1 2 3']
     expect(judge('causal', ...sent, ...all, 'c read 1 2 3').valid).toBe(true)
@@ -150,7 +150,7 @@ describe('order', () => {
   })
 })
 
-describe('in the end', () => {
+describe('the broadcast checker', () => {
   const late = (seconds: number): History =>
     History.from<EventInput>([
       { process: 0, node: 'a', type: 'invoke', f: 'broadcast', value: 1, time: 0 },
@@ -161,7 +161,7 @@ describe('in the end', () => {
       { process: 2, node: 'b', type: 'ok', f: 'read', value: [], time: (4 + seconds) * 1e9 },
     ])
 
-  test('a message that nobody answered for must be shown by all some time after one has shown it', () => {
+  test('requires an unacknowledged message on all nodes a grace period after one node delivered it', () => {
     const check = broadcastWith({ graceMs: 1000 })
     expect(found(check(late(1), unlimited))[0]?.type).toBe('disagreement')
     expect(check(late(0.9), unlimited)).toMatchObject({
@@ -169,12 +169,12 @@ describe('in the end', () => {
     })
   })
 
-  test('how long acknowledged messages were missing is measured', () => {
+  test('counts stale reads and the messages that they lack', () => {
     const text = ['a broadcast 1', 'b read', 'a read 1', 'b read 1']
     expect(judge('reliable', ...text).stats).toMatchObject({ staleReads: 1, stale: 1 })
   })
 
-  test('channels are judged apart, and one alone where it is named', () => {
+  test('checks only the selected channel', () => {
     const call = (process: number, f: string, value: unknown): EventInput[] => [
       { process, node: 'a', type: 'invoke', f, key: 'x', value: f === 'read' ? null : value },
       { process, node: 'a', type: 'ok', f, key: 'x', value },
@@ -186,7 +186,7 @@ describe('in the end', () => {
     expect(broadcastWith({ channel: 'y' })(history, unlimited).valid).toBe('unknown')
   })
 
-  test('a history of something else, and one beyond the limits, is unknown', () => {
+  test('returns unknown for other operations, for a message broadcast twice, and when it runs out of time', () => {
     const other = [{ process: 0, type: 'invoke', f: 'add', value: 1 }] as const
     expect(broadcastWith({})(History.from(other), unlimited)).toMatchObject({ valid: 'unknown' })
     const twice = nodes('a broadcast 1', 'b broadcast 1')
@@ -199,7 +199,7 @@ describe('in the end', () => {
   })
 })
 
-/** An operation of a process of its own, at some node, from one moment to a later one. */
+/** An operation's node, timing and outcome. Each operation has its own process. */
 const moments = {
   node: fc.constantFrom('a', 'b', 'c'),
   start: fc.double({ min: 0, max: 1, noNaN: true }),
@@ -222,7 +222,7 @@ const drawn = fc.record({
     }),
     { minLength: 1, maxLength: 5 },
   ),
-  /** Whether reads show only messages that somebody broadcasts, sooner or later. */
+  /** Whether reads contain only messages that are broadcast at some point. */
   isHonest: fc.constantFrom(true, true, true, false),
 })
 
@@ -250,7 +250,7 @@ const historyOf = ({
   const shown = reads.flatMap(
     ({ node, start, length, outcome, messages, isLate }, nth): readonly Placed[] => {
       const call = { process: broadcasts.length + nth, node, f: 'read' }
-      // Many come in the end, when the history is at rest.
+      // Many reads are final reads, after the history is quiescent.
       const at = start + (isLate ? 2 : 0)
       const list = messages.filter((message) => !isHonest || message < broadcasts.length)
       return [
@@ -264,7 +264,7 @@ const historyOf = ({
 }
 
 describe.each(promises)('on random histories, %s', (promise) => {
-  test('exactly the definition is judged, and every proof is minimal', () => {
+  test('the checker agrees with the oracle, and every proof is minimal', () => {
     const check = broadcastWith({ promise })
     fc.assert(
       fc.property(drawn.map(historyOf), (history) => {

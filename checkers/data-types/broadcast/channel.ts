@@ -25,11 +25,11 @@ export class Channel {
   readonly reads: Log[] = []
   sent = 0
   acknowledged = 0
-  /** By message: its value, the invocation of its broadcast that did not fail, and the completion; or NONE. */
+  /** By message: its value, the invocation of its broadcast (NONE if none, or failed), and the acknowledgement (or NONE). */
   readonly messages: Primitive[] = []
   readonly starts: number[] = []
   readonly acks: number[] = []
-  /** By message: the node that broadcast it, and what this node had delivered before, if the history tells. */
+  /** By message: the node that broadcast it, and the messages that this node had delivered before, if recorded. */
   readonly senders: string[] = []
   readonly after: (readonly number[])[] = []
   private readonly numbers = new Map<Primitive, number>()
@@ -52,7 +52,7 @@ export class Channel {
     return number
   }
 
-  /** Whether a read that ended at a position may show a message. */
+  /** Whether a broadcast of the message was invoked before this position and did not fail. */
   isSentBy(message: number, position: number): boolean {
     const start = this.starts[message]!
     return start !== NONE && start < position

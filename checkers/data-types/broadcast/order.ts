@@ -1,6 +1,6 @@
 /**
- * FIFO, causal and total order: pairs of messages that a node delivered in the wrong order, or of which it
- * delivered only the later one.
+ * Checks FIFO, causal and total order. A violation is a pair of messages that a node delivered in the wrong order. For FIFO
+ * and causal order, delivering only the later message is a violation too.
  */
 import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
@@ -17,7 +17,16 @@ export interface OutOfOrder {
 
 const ABSENT = 0x7fffffff
 
-/** Messages delivered without or before an earlier one of the same node; one for each message and log. */
+/**
+ * Finds messages that were delivered without, or before, an earlier message of the same sender; at most one violation per
+ * message and log.
+ *
+ * Sweeps each sender's broadcasts in invocation order. Among the broadcasts acknowledged so far, it tracks the one that
+ * comes last in the log, where a missing message counts as last. The current message must come after it. For example, if a
+ * was acknowledged before b was invoked, the logs [b, a] and [b] violate FIFO order, and [a] does not.
+ *
+ * O(messages) per log, after sorting.
+ */
 export const findFifoViolations = (
   channel: Channel,
   logs: readonly Log[],
@@ -40,7 +49,7 @@ export const findFifoViolations = (
     const found: OutOfOrder[] = []
     for (const { byAck, byStart } of bySender.values()) {
       let next = 0
-      // Of those acknowledged by now, the one that is last in the log or missing.
+      // Of the messages acknowledged so far: a missing one, or else the one that is last in the log.
       let last: number | undefined
       for (const later of byStart) {
         meter.step()
@@ -54,7 +63,7 @@ export const findFifoViolations = (
   })
 }
 
-/** Messages delivered without or before one that their node had delivered; one for each message and log. */
+/** Finds messages delivered without, or before, a message that their sender had delivered; one per message and log. */
 export const findCausalViolations = (
   channel: Channel,
   logs: readonly Log[],
@@ -72,7 +81,7 @@ export const findCausalViolations = (
     return found
   })
 
-/** Messages that two nodes delivered in different orders; one for each two logs. */
+/** Finds messages that two logs have in opposite orders; at most one violation per pair of logs. */
 export const findTotalOrderViolations = (
   channel: Channel,
   logs: readonly Log[],
@@ -80,7 +89,7 @@ export const findTotalOrderViolations = (
 ): readonly OutOfOrder[] =>
   searchLogs(channel, logs, meter, (places, read, before) =>
     before.flatMap((other) => {
-      // In the order of the other log, places in this one must rise.
+      // Walk the other log: the indexes of its messages in this log must increase.
       let earlier: number | undefined
       for (const later of other.messages) {
         meter.step()
@@ -93,7 +102,7 @@ export const findTotalOrderViolations = (
     }),
   )
 
-/** Calls `look` for each log with the places of its messages and the logs before it. */
+/** Calls `look` for each log, with the index of each message in that log and with the preceding logs. */
 const searchLogs = (
   channel: Channel,
   logs: readonly Log[],

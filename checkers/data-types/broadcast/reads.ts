@@ -1,7 +1,4 @@
-/**
- * What single reads show: repeated messages, messages that had not been broadcast, and acknowledged messages
- * that are missing.
- */
+/** Checks individual reads for duplicates, phantoms and staleness. */
 import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
 import type { Channel, Log } from './channel.ts'
@@ -42,8 +39,8 @@ const findMessages = (
 }
 
 /**
- * The logs that matter for order: of reads of one node that continue each other only the longest, without
- * phantoms and repetitions.
+ * The logs to check for order. If one read of a node is a prefix of another, only the longer is needed. Phantoms and
+ * duplicates are removed.
  */
 export const findLongestLogs = (channel: Channel, meter: Meter): readonly Log[] => {
   const current = new Map<string, Log>()
@@ -89,11 +86,11 @@ export interface Staleness {
   /** Reads that lacked a message acknowledged before they began, and the number of messages that they lacked. */
   readonly reads: number
   readonly messages: number
-  /** By acknowledged message: the time until the last read that lacked it; 0 if none did. */
+  /** By acknowledged message: the time from its acknowledgement to the last read that lacked it; 0 if none did. */
   readonly stableMs: readonly number[]
 }
 
-/** As in Jepsen's set-full. */
+/** Counts stale reads, and measures stable latencies as Jepsen's set-full does. */
 export const measureStaleness = (channel: Channel, meter: Meter): Staleness => {
   const { acks, reads, history } = channel
   const { time } = history.columns

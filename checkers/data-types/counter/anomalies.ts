@@ -1,6 +1,6 @@
 /**
- * Describes reads out of bounds. The summary states the bound, which follows from all adds; the proof names the
- * read and the fewest acknowledged adds that alone exceed it, the largest first.
+ * Formats reads that are out of bounds. The summary states the bound, which depends on all adds. The proof lists the read
+ * and the fewest acknowledged adds that contradict it, chosen largest first.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { type History, NEMESIS, OK } from '../../core/history/history.ts'

@@ -1,6 +1,10 @@
 /**
- * Finds reads out of bounds in one pass. Four sums are enough: of the positive and of the negative adds, those
- * acknowledged when a read begins and those attempted when it ends.
+ * Finds reads that are out of bounds, in one pass. It keeps four running sums: acknowledged and attempted adds, each split
+ * into positive and negative. A read uses the acknowledged sums at its invocation and the attempted sums at its completion:
+ * - lower bound = acknowledged positive + attempted negative
+ * - upper bound = attempted positive + acknowledged negative
+ *
+ * For example, if +5 is acknowledged while +2 and -1 are pending, a read must return a value from 4 to 7. O(n).
  */
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
@@ -15,7 +19,7 @@ export interface Misread {
   readonly value: number
   readonly lower: number
   readonly upper: number
-  /** Whether it had to see the acknowledged adds. */
+  /** Whether the read had to include the acknowledged adds. */
   readonly isCurrent: boolean
 }
 
@@ -29,7 +33,7 @@ export class Bounds {
   /** By invocation of a pending read: the acknowledged sums at that moment. */
   private readonly begun = new Map<number, readonly [up: number, down: number]>()
 
-  /** @param counts whether the read invoked at a position must see the acknowledged adds; others may see any of them */
+  /** @param counts whether the read invoked at a position must include all acknowledged adds; other reads may be stale */
   constructor(
     private readonly history: History,
     private readonly initial: number,

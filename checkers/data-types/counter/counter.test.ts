@@ -70,7 +70,7 @@ describe("Jepsen's counter-test", () => {
   })
 })
 
-test('a read that lacks acknowledged adds is too low, and the fewest that prove it are named', () => {
+test('a read that lacks acknowledged adds is too low, and the proof has the fewest adds', () => {
   const add = (value: number) => [`0 invoke add ${value}`, `0 ok add ${value}`]
   const verdict = judge(...add(1), ...add(5), ...add(3), '1 invoke read', '1 ok read 4')
   expect(verdict).toMatchObject({
@@ -79,7 +79,7 @@ test('a read that lacks acknowledged adds is too low, and the fewest that prove 
   })
 })
 
-test('an open decrement may count or not: both are within bounds', () => {
+test('a read may include or omit an indeterminate decrement', () => {
   const text = ['0 invoke add 5', '0 ok add 5', '1 invoke add -3', '1 info add -3 !timeout']
   for (const value of [2, 5])
     expect(judge(...text, '2 invoke read', `2 ok read ${value}`).valid).toBe(true)
@@ -87,14 +87,14 @@ test('an open decrement may count or not: both are within bounds', () => {
   expect(judge(...text, '2 invoke read', '2 ok read 6')).toMatchObject({ stats: { tooHigh: 1 } })
 })
 
-test('every key is a counter of its own, and the first value can be chosen', () => {
+test('each key is a separate counter, and the initial value is configurable', () => {
   const text = ['0 invoke add@x 5', '0 ok add@x 5', '0 invoke read@y', '0 ok read@y 10']
   const history = lines(...text, '0 invoke read@x', '0 ok read@x 15')
   expect(counterWith({ initial: 10 })(history, unlimited).valid).toBe(true)
   expect(counter(history, unlimited).valid).toBe(false)
 })
 
-describe('a counter whose final reads alone count', () => {
+describe('an eventually consistent counter', () => {
   const final = counterWith({ reads: 'final' })
   const add = (value: number) => [`0 invoke add ${value}`, `0 ok add ${value}`]
   const read = (process: number, value: number) => [
@@ -102,7 +102,7 @@ describe('a counter whose final reads alone count', () => {
     `${process} ok read ${value}`,
   ]
 
-  test('may lag behind until all adds are over and another read follows', () => {
+  test('may be stale in all reads but the final ones', () => {
     const lagging = [...add(1), ...read(1, 0), ...add(2), ...read(1, 1)]
     expect(final(lines(...lagging, ...read(2, 3)), unlimited)).toMatchObject({
       valid: true,
@@ -117,13 +117,13 @@ describe('a counter whose final reads alone count', () => {
     })
   })
 
-  test('must never show a sum that the attempted adds cannot make', () => {
+  test('must never exceed the bounds of the attempted adds', () => {
     const judge = (early: number) =>
       final(lines(...add(2), ...add(-1), ...read(1, early), ...add(5), ...read(1, 6)), unlimited)
     expect([-2, -1, 2, 3].map((early) => judge(early).valid)).toEqual([false, true, true, false])
   })
 
-  test('must show the same at every node in the end', () => {
+  test('must be up to date in the final read of every node', () => {
     const events = [...lines(...add(3), ...read(1, 0), ...read(2, 3), ...read(1, 2))]
     const at = (nodes: readonly string[]) =>
       final(
@@ -137,14 +137,14 @@ describe('a counter whose final reads alone count', () => {
   })
 })
 
-test('values that are no whole numbers cannot be judged', () => {
+test('a value that is not an integer cannot be checked', () => {
   expect(judge('0 invoke add 0.5', '0 ok add 0.5')).toMatchObject({
     reason:
       'counter cannot read this history: operation 0: add of 0.5: expected a whole number up to 2^53',
   })
 })
 
-test('on random histories it finds exactly the reads that no choice of adds explains', () => {
+test('on random histories the checker agrees with the oracle, and every proof is minimal', () => {
   const histories = interleavings({
     call: fc.oneof(
       fc.constant({ f: 'read', value: null }),

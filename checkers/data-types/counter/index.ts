@@ -1,13 +1,13 @@
 /**
- * A counter with `add` of a whole number, also a negative one, and `read`: is every read within what the adds
- * allow? An add certainly counts if it was acknowledged before the read began; it may count if it was invoked
- * before the read ended and did not fail. A read must lie between the least and the greatest sum of these.
+ * Checks that every read of a counter lies within the bounds that the adds allow. `add` takes an integer, which may be
+ * negative. A read must include an add that was acknowledged before the read began. It may include an add that was invoked
+ * before the read ended and did not fail.
  *
- * These are the bounds of Jepsen's `counter`, extended by negative adds. They are necessary for
- * linearizability, not sufficient: each read is checked alone. The model `counter` of `linearizable` is exact.
+ * These are the bounds of Jepsen's `counter`, extended to negative adds. They are necessary for linearizability but not
+ * sufficient, because each read is checked on its own. For an exact check, use `linearizable` with the model `counter`.
  *
- * `reads: 'final'` is for replicas that may lag: only the last reads of each node must count the acknowledged adds, and
- * earlier ones may count any of the attempted adds. Sums must stay within 2^53. O(n).
+ * `reads: 'final'` allows replica lag: only the final reads of each node must include the acknowledged adds, and earlier
+ * reads may include any of the attempted adds. Sums must stay within 2^53. O(n).
  */
 import type { Checker, CheckerPlugin, InitialValues } from '../../core/checker.ts'
 import { type History, NEMESIS, NONE, OK } from '../../core/history/history.ts'
@@ -22,7 +22,7 @@ export interface CounterOptions {
   /** The value before the first add; 0 unless given. */
   readonly initial?: number | undefined
   readonly initials?: Readonly<Record<string, number>>
-  /** Which reads are checked: `all` unless given, or the last ones of each node after all adds. */
+  /** Which reads must be up to date: `all` (the default), or only the final reads of each node. */
   readonly reads?: 'all' | 'final' | undefined
 }
 
@@ -56,8 +56,8 @@ export const counterWith = (options: CounterOptions): Checker =>
 export const counter: Checker = counterWith({})
 
 /**
- * Invocations of the reads that began after all adds and faults, and that no other read of their node certainly
- * follows; of all reads if the history names no nodes.
+ * The invocations of the final reads. A final read begins after all adds and faults, and no other read of its node begins
+ * after it ends. If the history names no nodes, all reads count as reads of one node.
  */
 const findFinalReadStarts = (history: History): ReadonlySet<number> => {
   const { type, process, partner, f } = history.columns

@@ -1,4 +1,4 @@
-/** Requests and responses in words. */
+/** Formats requests and responses for the summaries of anomalies. */
 import { abbreviateList } from '../../shared/format.ts'
 import type { EtcdOperation, Watch } from './requests.ts'
 import type { Action, Range, Result, Version } from './store.ts'

@@ -4,7 +4,10 @@ import { NotInModel } from '../../core/model.ts'
 export class Fields {
   private readonly fields: Readonly<Record<string, unknown>>
 
-  /** @param path names the object in errors @throws NotInModel, as all methods do */
+  /**
+   * All methods throw NotInModel on malformed input.
+   * @param path names the object in errors
+   */
   constructor(
     value: unknown,
     private readonly path: string,
@@ -14,7 +17,7 @@ export class Fields {
     this.fields = value as Record<string, unknown>
   }
 
-  /** Refuses other fields, because a newer etcd may have given them a meaning. */
+  /** Rejects unknown fields, because a newer etcd may have given them a meaning. */
   only(...names: readonly string[]): this {
     const other = Object.keys(this.fields).find((name) => !names.includes(name))
     if (other === undefined) return this
@@ -37,7 +40,7 @@ export class Fields {
     return this.get(name, false, (value) => typeof value === 'boolean', 'true or false')
   }
 
-  /** An integer of 64 bits, which is a string beyond 2^53. Empty for zero. */
+  /** Reads a 64-bit integer, which arrives as a string if it exceeds 2^53. Returns the empty string for zero. */
   id(name: string): string {
     const isId = (value: unknown): boolean => typeof value === 'string' || Number.isInteger(value)
     return String(this.get(name, '', isId, 'an integer') || '')

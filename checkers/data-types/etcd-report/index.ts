@@ -1,9 +1,13 @@
 /**
- * `etcd-report`: a report of etcd's robustness tests (`tests/robustness/validate` in its repository). It is valid if one
- * order of the requests keeps real time, and explains every response, every read of a past revision and every watch.
+ * Checks a report of etcd's robustness tests (`tests/robustness/validate` in its repository). The report is valid if one
+ * linearization of the requests explains every response, every read of a past revision and every watch.
  *
- * etcd's own check learns from the servers' logs which of the requests without a response took effect. This one needs
- * only the clients' files, and searches for such a choice. The watches usually leave just one.
+ * etcd's own check uses the servers' logs to learn which indeterminate requests took effect. This checker needs only the
+ * clients' files, and searches for a consistent choice. Watches and reads of past revisions prune the search, and usually
+ * leave just one choice. For example, if a put of "a" timed out and a watch reported it at revision 5, then only orders in
+ * which that put creates revision 5 remain.
+ *
+ * Like any search for a linearization, it takes exponential time in the worst case.
  */
 import type { Anomaly, CheckerPlugin, Limits, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -24,7 +28,7 @@ import type { EtcdOperation } from './requests.ts'
 import { EMPTY, type Store } from './store.ts'
 
 type Operations = Part<EtcdOperation>
-/** An anomaly whose `ops` are still numbers of operations. */
+/** An anomaly whose `ops` are indexes into the part, not yet history indexes. */
 type Finding = Anomaly
 
 const check = (history: History, limits: Limits): Verdict => {
@@ -51,14 +55,14 @@ const check = (history: History, limits: Limits): Verdict => {
   )
 }
 
-/** A response of the first revision, or from the put that created the second. */
+/** Whether a response proves that the store started empty: it has revision 1, or it is from a put that created revision 2. */
 const showsEmptyStart = (op: EtcdOperation): boolean => {
   const { revision, failed } = op.response ?? {}
   if (revision !== EMPTY.revision + 1 || op.f !== 'txn') return revision === EMPTY.revision
   return op.transaction[failed ? 'failure' : 'success'].some(({ kind }) => kind === 'put')
 }
 
-/** The first watch with each kind of disorder. */
+/** For each type of anomaly that a watch shows on its own, the first watch that shows it. */
 const findDisorders = ({ ops }: Operations): Finding[] => {
   const found = new Map<string, Finding>()
   for (const [number, op] of ops.entries()) {
@@ -69,7 +73,10 @@ const findDisorders = ({ ops }: Operations): Finding[] => {
   return [...found.values()]
 }
 
-/** The most common violation, a lost write or a stale read, has a proof of two operations. */
+/**
+ * A fast path for the most common violations, lost writes and stale reads: a response has a lower revision than one that
+ * completed before its request began. These two operations are the proof.
+ */
 const findRevisionGoingBack = ({ ops, start, end, returns }: Operations): Finding[] => {
   const revisionOf = (number: number): number => ops[number]?.response?.revision ?? 0
   let [newest, returned] = [-1, 0]
@@ -85,7 +92,10 @@ const findRevisionGoingBack = ({ ops, start, end, returns }: Operations): Findin
   return []
 }
 
-/** @throws OutOfLimits, but not once a violation is known */
+/**
+ * Searches for a linearization. If there is none, minimizes the observers in the proof.
+ * @throws OutOfLimits unless a violation has already been found
+ */
 const findInexplicable = (whole: Operations, limits: Limits): Finding[] => {
   const observers = findObservers(whole.ops)
   let smallest = searchWith(whole, observers, limits)
@@ -96,7 +106,7 @@ const findInexplicable = (whole: Operations, limits: Limits): Finding[] => {
     if (result.finding !== undefined) smallest = result
     return result.finding !== undefined
   }
-  // The requests are to blame if they contradict each other, and otherwise as few observers as possible.
+  // If the requests alone are not linearizable, report that. Otherwise, minimize the set of observers.
   const explain = (): void => {
     if (!violates([])) minimize(observers, violates)
   }
@@ -104,7 +114,7 @@ const findInexplicable = (whole: Operations, limits: Limits): Finding[] => {
   return [smallest.finding]
 }
 
-/** Searches for an order of all requests that these observers agree with. @throws OutOfLimits */
+/** Searches for a linearization of all requests that is consistent with these observers. @throws OutOfLimits */
 const searchWith = (
   whole: Operations,
   observers: readonly Observer[],
@@ -151,7 +161,7 @@ const searchWith = (
   return { finding: describeDeadEnd(whole, stuck, observers), configurations }
 }
 
-/** The most observers that a proof names. */
+/** The maximum number of observers that a proof lists. */
 const MOST_OBSERVERS = 4
 
 const describeDeadEnd = (

@@ -1,4 +1,4 @@
-/** The store as a model for the search for a linearization. */
+/** The sequential model of etcd's store, for the linearizability search. */
 import type { Model } from '../../core/model.ts'
 import { describeOperation } from './describe.ts'
 import { findSpan } from './observers.ts'
@@ -14,7 +14,7 @@ import {
   type Store,
 } from './store.ts'
 
-/** @param allows whether an operation may create the next revision in this way */
+/** @param allows whether the observers accept this transition to the next revision */
 export const etcdModel = (
   allows: (before: Store, after: Store, op: EtcdOperation) => boolean,
 ): Model<Store, EtcdOperation> => ({
@@ -49,7 +49,7 @@ const apply = (before: Store, op: EtcdOperation): Store | undefined => {
     case 'range': {
       const revision = op.revision || before.revision
       if (response?.refusal !== findRefusal(before, revision, before.compacted)) return undefined
-      // Observers judge the contents of past revisions, but no request creates the first one.
+      // Observers check the contents of past revisions. Revision 1 is checked here, because no request creates it.
       const known = op.revision === 0 ? before : op.revision === EMPTY.revision ? EMPTY : undefined
       if (known === undefined || response === undefined || response.refusal) return before
       return returned(response, [readRange(known, op.range)]) ? before : undefined

@@ -1,6 +1,6 @@
 /**
- * Watches and reads of past revisions. Both say what the store was at certain revisions, whenever they ran. So they are
- * no steps of the search: they restrict which request may create each revision.
+ * Observers are watches and reads of past revisions. They describe the store at certain revisions, regardless of when they
+ * ran. So the search uses their contents as constraints on which request may create each revision.
  */
 import { appendTo } from '../../core/maps.ts'
 import { describeRequest, describeResult, describeVersion, describeWatch } from './describe.ts'
@@ -10,10 +10,10 @@ import { byKey, findEntry, isSameResult, isSameVersion, readRange, type Store } 
 export interface Observer {
   /** The number of its operation. */
   readonly number: number
-  /** The first and the last revision that it knows about. */
+  /** The first and the last revision that it covers. */
   readonly from: number
   readonly to: number
-  /** How it contradicts the step from one revision to the next, if it does. */
+  /** Returns the contradiction, if any, between the observer and a transition from one revision to the next. */
   readonly compare: (before: Store, after: Store) => Contradiction | undefined
 }
 
@@ -43,7 +43,7 @@ export const findObservers = (ops: readonly EtcdOperation[]): readonly Observer[
   })
 }
 
-/** The revisions of which a watch must have reported every change. */
+/** The range of revisions in which a watch must have reported every change. */
 export const findSpan = ({ start, batches }: Watch): { from: number; to: number } => {
   const [first, ...rest] = batches.filter(
     (one) => one.events.length > 0 || one.progress !== undefined,
@@ -107,7 +107,7 @@ const compareWatch = (watch: Watch, marksCreation: boolean): Observer['compare']
   }
 }
 
-/** The first thing that is wrong with a watch by itself, whatever the store did. */
+/** Finds the first anomaly that a watch shows on its own, such as a duplicate or an out-of-order event. */
 export const findDisorder = (watch: Watch): { type: string; summary: string } | undefined => {
   const found = (type: string, what: string) => ({
     type,

@@ -21,7 +21,7 @@ export interface Response {
   readonly refusal?: 'compacted' | 'future'
 }
 
-/** Without a response, the request may have taken effect or not. */
+/** A request without a response is indeterminate. */
 export type EtcdOperation = Request & { readonly response?: Response }
 
 export interface WatchEvent {
@@ -37,7 +37,7 @@ export interface WatchEvent {
 export interface Watch {
   readonly key: string
   readonly isPrefix: boolean
-  /** 0 for the time of the request. */
+  /** The first revision to report; 0 means from the time of the request. */
   readonly start: number
   /** `progress` says that all events up to this revision have been reported. */
   readonly batches: readonly {
@@ -46,7 +46,7 @@ export interface Watch {
   }[]
 }
 
-/** Undefined for an operation that neither changes nor shows the store. @throws NotInModel */
+/** Returns undefined for an operation that neither changes nor observes the store. @throws NotInModel */
 export const readEtcdOperation = (recorded: Recorded): EtcdOperation | undefined => {
   const { f, value, result, outcome } = recorded
   if (outcome === 'fail' || f === 'defragment') return undefined
@@ -124,7 +124,7 @@ const readResponse = ({ f }: Request, output: Fields): Response => {
       : undefined
   if (refusal !== undefined && (f === 'compact' || f === 'range')) return { ...nothing, refusal }
   if (error !== '') throw output.wrong('ClientError', 'a compacted or a future revision')
-  // A compaction is answered later than it takes effect, with the revision of that time.
+  // The response to a compaction carries a later revision than the one at which it took effect, so ignore it.
   if (f === 'compact') return nothing
   const revision = output.integer('Revision')
   if (revision <= 0) throw output.wrong('Revision', 'the revision of the store')
@@ -146,7 +146,7 @@ const readVersion = (key: string, version: Fields): Version => ({
   version: version.integer('Version'),
 })
 
-/** From this length on, a report has the hash of a value, except in the puts of transactions. */
+/** A report hashes values of this length or more, except in the puts of transactions. */
 const HASHED_BYTES = 20
 
 const readValue = (owner: Fields): string => {

@@ -2,7 +2,7 @@
 
 export interface Version {
   readonly key: string
-  /** In quotes, or a hash. */
+  /** The value in quotes, or its hash. */
   readonly value: string
   readonly modRevision: number
   /** How often the key was put since its creation; 0 in reports that do not record it. */
@@ -37,7 +37,7 @@ export type Action =
   | { readonly kind: 'delete'; readonly key: string }
 
 export interface Transaction {
-  /** A positive version is compared, and otherwise the revision. */
+  /** A condition compares `version` if that is positive, and `modRevision` otherwise. */
   readonly conditions: readonly Omit<Version, 'value'>[]
   readonly success: readonly Action[]
   readonly failure: readonly Action[]
@@ -52,7 +52,7 @@ export interface Result {
 
 const NO_RESULT: Result = { versions: [], count: 0, deleted: 0 }
 export const NO_VALUE = '""'
-/** As the end of a range: all keys from its start on. */
+/** As the end of a range, this means that the range has no upper bound. */
 const NO_END = '\0'
 
 export const findEntry = ({ entries }: Pick<Store, 'entries'>, key: string): Entry | undefined =>

@@ -1,6 +1,6 @@
 /**
- * Who certainly held which lock when: one entry for each acknowledged acquire, in the order of the
- * acknowledgements.
+ * Computes the intervals in which a client certainly held a lock. Each acknowledged acquire gives one holding. They are
+ * returned in the order of the acknowledgements.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
@@ -21,15 +21,16 @@ export interface Holding {
   readonly from: number
   /** The first position at which the lock may be free: its release is invoked, or its lease is over. */
   until: number
-  /** A text has no order. */
+  /** The fencing token. String tokens cannot be ordered. */
   readonly token: Exact | string | undefined
   /** Invocation of the owner's last release that was acknowledged before this acquire began, or NONE. */
   readonly released: number
 }
 
 /**
- * O(n). @param leaseMs how long an acquire holds at most, unless it tells
- * @throws NotInModel for such leases in a history without times
+ * O(n log n), because the end of each lease is found by binary search.
+ * @param leaseMs the length of every lease; overrides the lease that an acquire records
+ * @throws NotInModel if `leaseMs` is finite and the history has no timestamps
  */
 export const readHoldings = (
   history: History,
@@ -54,7 +55,7 @@ export const readHoldings = (
   return holders.held
 }
 
-/** What one owner did with one lock. */
+/** The state of one owner on one lock. */
 interface Dealings {
   holding: Holding | undefined
   /** Invocations and completions of the releases that were acknowledged. */
@@ -64,7 +65,7 @@ interface Dealings {
 class Holders {
   readonly held: Holding[] = []
   private readonly locks = new Map<number, Map<Owner, Dealings>>()
-  /** By process: the name of its client, if an answer told it. */
+  /** By process: the name of its client, if a response revealed it. */
   private readonly names = new Map<number, Owner>()
 
   constructor(
@@ -72,7 +73,7 @@ class Holders {
     private readonly leaseMs: number | undefined,
   ) {}
 
-  /** A release began that may succeed: from now on its owner may not hold the lock. */
+  /** Ends the owner's holding at the invocation of a release that may succeed. */
   release(start: number): void {
     if (readLockOperation(getRecorded(this.history, start)) === undefined) return
     const owner = this.ownerOf(start)

@@ -1,16 +1,17 @@
 /**
- * Whether a lock has one holder at a time, by `acquire` and `release`; each key is a lock of its own. A process
- * certainly holds a lock from the completion of its `acquire` until the invocation of its next `release`, or
- * until its lease is over, counted from the invocation of the `acquire`: `leaseMs`, or the `ttlMs` that the
- * acquire records. An acquire of unknown outcome holds nothing, a release of unknown outcome counts as
- * successful, and a failed release frees nothing.
+ * Checks mutual exclusion in a history of `acquire` and `release`. Each key is a separate lock.
+ *
+ * A process certainly holds a lock from the completion of its `acquire` until it invokes its next `release` or its lease
+ * expires. The lease starts at the invocation of the `acquire`, and lasts for `leaseMs` or the `ttlMs` that the acquire
+ * records. An indeterminate acquire is ignored, an indeterminate release counts as successful, and a failed release has no
+ * effect.
  *
  * - `two-holders`: two processes held the lock at the same moment.
- * - `fencing-order`: tokens do not grow from holder to holder (Kleppmann, "How to do distributed locking",
- *   2016; rules in `violations.ts`).
+ * - `fencing-order`: tokens do not increase from holder to holder (Kleppmann, "How to do distributed locking", 2016; the
+ *   rules are in `violations.ts`).
  *
- * Jepsen checks locks by linearizability against `mutex`. This checker ignores releases by processes that hold
- * nothing, and repeated acquires by the holder (see the model `reentrant-lock`). O(n log n).
+ * Jepsen checks locks for linearizability against `mutex`. This checker ignores releases by processes that do not hold the
+ * lock, and repeated acquires by the holder (see the model `reentrant-lock`). O(n log n).
  */
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
@@ -19,9 +20,9 @@ import { readHoldings } from './holdings.ts'
 import { checkFencingTokens, findTwoHolders } from './violations.ts'
 
 export interface LockSafetyOptions {
-  /** How long after its invocation an acquire holds at most, in ms; as long as it was granted for unless given. */
+  /** The length of a lease in ms, from the invocation of the acquire. The default is the lease that was granted. */
   readonly leaseMs?: number | undefined
-  /** Whether two holders are a violation (the default), or only counted, as where tokens fence the late one off. */
+  /** `one` (the default): two holders are a violation. `fenced`: they are only counted, because tokens fence the old one off. */
   readonly holders?: 'one' | 'fenced' | undefined
 }
 

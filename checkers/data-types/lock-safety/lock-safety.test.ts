@@ -82,7 +82,7 @@ describe('a lock is not safe when', () => {
     expect(found(judge(...failed, ...done(1, 'acquire')))).toMatchObject([
       { type: 'two-holders', ops: [0, 4] },
     ])
-    // It frees the lock at the second attempt.
+    // The second release succeeds and frees the lock.
     expect(judge(...failed, ...done(0, 'release'), ...done(1, 'acquire')).valid).toBe(true)
   })
 
@@ -115,7 +115,7 @@ describe('a lock is not safe when', () => {
     ])
   })
 
-  test('a holder is told a token again that another process has got meanwhile', () => {
+  test('a client is given a token that another process has already received', () => {
     const text = [
       ...[...done(1, 'acquire', '2'), '1 invoke acquire', '3 invoke acquire'],
       ...['1 ok acquire 3', '1 invoke release', '3 ok acquire 3', '1 ok release'],
@@ -130,7 +130,7 @@ describe('a lock is not safe when', () => {
     ])
   })
 
-  test('the token falls from one lease to the next', () => {
+  test('the token decreases from one lease to the next', () => {
     const at = (ms: number, type: EventInput['type'], value: unknown): EventInput => ({
       time: ms * 1e6,
       process: 0,
@@ -144,7 +144,7 @@ describe('a lock is not safe when', () => {
   })
 })
 
-test('whether tokens without an order grow is unknown, and two holders are found all the same', () => {
+test('string tokens make the fencing order unknown, but two holders are still detected', () => {
   const first = done(0, 'acquire', '{"token":"b7"}')
   const second = done(1, 'acquire', '{"token":"a9"}')
   expect(judge(...first, ...done(0, 'release'), ...second)).toMatchObject({
@@ -155,7 +155,7 @@ test('whether tokens without an order grow is unknown, and two holders are found
   expect(judge(...done(0, 'acquire', '"OK"')).valid).toBe(true)
 })
 
-test('where tokens fence a late holder off, two holders are only counted', () => {
+test('with fenced holders, two holders are counted but are not a violation', () => {
   const history = lines(...done(0, 'acquire', '1'), ...done(1, 'acquire', '2'))
   expect(lockSafetyWith({ holders: 'fenced' })(history, unlimited)).toMatchObject({
     valid: true,
@@ -163,7 +163,7 @@ test('where tokens fence a late holder off, two holders are only counted', () =>
   })
 })
 
-test('a lease ends a holding, and nothing can be said of leases without times', () => {
+test('a holding ends when its lease expires, and leases require timestamps', () => {
   const at = (time: number, process: number, type: EventInput['type']): EventInput => ({
     time: time * 1e6,
     process,
@@ -180,7 +180,7 @@ test('a lease ends a holding, and nothing can be said of leases without times', 
   })
 })
 
-test('on random histories it finds exactly what the definition finds, with minimal proofs', () => {
+test('on random histories the checker agrees with the oracle, and every proof is minimal', () => {
   const histories = interleavings({
     call: fc.record(
       {
@@ -192,7 +192,7 @@ test('on random histories it finds exactly what the definition finds, with minim
     ),
     answer: ({ f }, pick) => {
       if (f === 'release' || pick % 4 === 0) return null
-      // Of numbers beyond 2^53 a double cannot tell every other one from the next.
+      // Beyond 2^53, a double cannot distinguish all adjacent integers.
       const token = [pick % 5, `${pick % 5}`, `${2n ** 53n + BigInt(pick % 5)}`][(pick >> 3) % 3]
       return pick % 4 === 1 ? { token } : token
     },
@@ -204,7 +204,7 @@ test('on random histories it finds exactly what the definition finds, with minim
       const departs = (type: string, some: History): boolean =>
         type === 'two-holders' ? heldByTwo(some, leaseMs) : fencedInDisorder(some)
       const verdict = lockSafetyWith(options)(history, unlimited)
-      // Without times, for these are positions in ms: leases are judged in the other histories.
+      // Leases cannot be checked without timestamps. The timed histories cover them.
       if (verdict.valid === 'unknown' && leaseMs !== undefined && !history.timed) return
       for (const type of ['two-holders', 'fencing-order'])
         expect(found(verdict).some((one) => one.type === type)).toBe(departs(type, history))
@@ -226,7 +226,7 @@ test('on random histories it finds exactly what the definition finds, with minim
   )
 })
 
-/** Whether every process acquires and releases in turn, as far as they may have happened. */
+/** Whether every process alternates between acquire and release, ignoring failed operations. */
 const takesTurns = (history: History): boolean => {
   const holders = new Set<unknown>()
   for (const { invoke, outcome } of history.operations()) {
@@ -239,7 +239,7 @@ const takesTurns = (history: History): boolean => {
   return true
 }
 
-test('agrees with the model mutex wherever only holders release and nobody acquires twice', () => {
+test('agrees with linearizability against mutex if every process alternates between acquire and release', () => {
   const histories = interleavings({
     call: fc.record({ f: fc.constantFrom('acquire', 'release'), value: fc.constant(null) }),
     answer: () => null,

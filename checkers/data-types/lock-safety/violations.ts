@@ -1,6 +1,10 @@
 /**
- * Finds two holders at a time. Goes through the holdings in the order in which they began, and remembers for
- * each lock the one that lasts longest and the longest one of another owner. O(n).
+ * Finds overlapping holders and invalid fencing tokens.
+ *
+ * To find overlaps, it sweeps the holdings in the order in which they began. For each lock it keeps the holding that ends
+ * last, and the one that ends last among the other owners. A new holding overlaps another owner's exactly when it overlaps
+ * one of these two. For example, if A holds the lock from 1 to 9 and B from 2 to 3, a holding of C from 5 to 6 is compared
+ * with A's. O(n).
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { type History, NONE } from '../../core/history/history.ts'
@@ -62,14 +66,14 @@ export const formatLockName = ({ keys }: History, { key }: Holding): string =>
   key === NONE ? 'the lock' : `lock ${keys[key]}`
 
 /**
- * Fencing tokens must grow, so that a store that has seen a token can refuse older holders. The token of an
+ * Checks that fencing tokens increase, so that a store that has seen a token can reject older holders. The token of an
  * acquire must not be
- * - smaller than a token given before its invocation;
+ * - smaller than a token that was granted before its invocation;
  * - the token of another owner;
  * - a token that its owner got before it released the lock.
  *
- * An owner that did not release the lock may get its token again, as it may still be the holder. A failed
- * release or an expired lease is no excuse. O(n log n). Holdings must come in the order in which they began.
+ * An owner that did not release the lock may get the same token again, because it may still be the holder. That includes an
+ * owner whose release failed or whose lease has expired. O(n log n). Holdings must be in the order in which they began.
  */
 
 export const checkFencingTokens = (

@@ -5,7 +5,7 @@ import { isAborted, isAcknowledged, type Message, type Partition, proofOf } from
 import type { LogOperation } from './records.ts'
 import type { Session } from './sessions.ts'
 
-/** Messages at two offsets, offsets with two messages, and messages that cannot be in the log. */
+/** Finds messages at two offsets, offsets with two messages, aborted reads, and messages that were polled before they were sent. */
 export const findContradictions = (partition: Partition): readonly Finding[] => {
   const findings: Finding[] = []
   for (const [a, b] of partition.conflicts)
@@ -36,7 +36,7 @@ export const findContradictions = (partition: Partition): readonly Finding[] => 
   return findings
 }
 
-/** Messages that a transaction polled and had sent itself. */
+/** Finds messages that a transaction both sent and polled. */
 export const findOwnReads = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,
@@ -59,7 +59,7 @@ export const findOwnReads = (
       ),
     )
 
-/** Acknowledged messages that nobody got, although a client must have passed them. */
+/** Finds acknowledged messages that no poll returned, although a consumer read past them or reached the end of the partition. */
 export const findMissing = (
   partition: Partition,
   sessions: readonly Session[],
@@ -84,7 +84,7 @@ export const findMissing = (
   return findings
 }
 
-/** Acknowledged messages that nobody got, as violations. That presumes that clients polled long enough. */
+/** Reports acknowledged messages that no poll returned as violations. This assumes that clients polled long enough. */
 export const reportUnseen = (messages: readonly Message[]): readonly Finding[] =>
   messages.map((message) => ({
     type: 'unseen',
@@ -93,7 +93,10 @@ export const reportUnseen = (messages: readonly Message[]): readonly Finding[] =
     why: `${describeConfirmation(message)}, and no poll returned it until the history ended`,
   }))
 
-/** A message that was polled, if a client later reached the end of the partition before it, and no client got it again. */
+/**
+ * Reports a polled message that disappeared: after the last poll that returned it, a consumer reached the end of the
+ * partition at a lower offset.
+ */
 export const findVanished = (
   message: Message,
   sessions: readonly Session[],
@@ -119,7 +122,7 @@ const describeConfirmation = ({ sender, confirmation }: Message): string =>
     ? 'it was acknowledged'
     : `process ${confirmation!.process} got another message of its transaction`
 
-/** Whether a client had to get a message, if it got far enough. A message without a known offset may be anywhere. */
+/** Whether a session starts at or before a message. If the message's offset is unknown, only a session from offset 0 does. */
 const startsBefore = ({ start }: Session, { offset }: Message): boolean =>
   start !== undefined && (offset === undefined ? start === 0 : start <= offset)
 
@@ -161,8 +164,8 @@ const findUnseen = (message: Message, { ended, began }: Session): Finding | unde
       }
 
 /**
- * Messages that a process sent one after the other and that are in another order in the log, and messages of others between
- * those of one transaction.
+ * Checks the order of sends. `disorder` has messages that are not in the log in the order in which their process sent them.
+ * `mixed` has transactions whose messages are interleaved with other messages.
  */
 export const findDisorder = (
   operations: readonly LogOperation[],

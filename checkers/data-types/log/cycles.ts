@@ -1,8 +1,10 @@
 /**
- * Cycles of transactions (Adya 1999). A transaction comes before another one that polled its messages (`wr`), and before one
- * with a later message in the same partition (`ww`). A cycle of `ww` alone is G0, any other one is G1c. Kafka does not isolate
- * the messages of transactions from each other, so `ww` counts only if that is promised.
- * G1c-realtime is a cycle of `wr` and of operations that completed before the next one began.
+ * Finds dependency cycles among transactions (Adya 1999). There is a `wr` edge from the sender of a message to each
+ * operation that polled it, and a `ww` edge to the sender of the next message in the partition. For example, if T1 sends a
+ * and polls b while T2 sends b and polls a, the two `wr` edges form a cycle.
+ *
+ * A cycle of only `ww` edges is G0, and any other cycle is G1c. Kafka interleaves the messages of different transactions, so
+ * `ww` edges are added only if isolation is promised. G1c-realtime is a cycle of `wr` and real-time edges.
  */
 import { FAIL, OK } from '../../core/history/history.ts'
 import { cyclesOf } from '../../shared/cycles.ts'
@@ -16,7 +18,7 @@ const WR = 2
 const REAL_TIME = 4
 const MOST = 10
 
-/** Only an operation that sends and does more can be in a cycle. */
+/** Whether an operation has a send and at least one more part. Without such an operation, the search is skipped. */
 const isTransaction = ({ parts }: LogOperation): boolean =>
   parts.length > 1 && parts.some(({ kind }) => kind === 'send')
 
@@ -47,7 +49,7 @@ export const findCycles = (
   const add = (from: LogOperation, to: LogOperation, message: Message, relation: number): void => {
     const [a, b] = [numbers.get(from)!, numbers.get(to)!]
     edges.add(a, b, relation)
-    // A cycle is G0 where it can be.
+    // Prefer `ww`, so that a cycle is reported as G0 if possible.
     const edge = `${a} ${b}`
     if (relation === WW || !proofs.has(edge)) proofs.set(edge, { message, relation })
   }
@@ -79,7 +81,7 @@ export const findCycles = (
   })
 }
 
-/** Each completion is a vertex behind those of the operations, so that real time needs only O(n) edges. */
+/** Finds G1c-realtime. Each completion gets an extra vertex, and these form a chain, so real-time order needs only O(n) edges. */
 const findRealTimeCycles = (
   operations: readonly LogOperation[],
   partitions: ReadonlyMap<string, Partition>,

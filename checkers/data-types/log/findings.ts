@@ -1,4 +1,4 @@
-/** Departures of a log from what it promises. Those of one type become one anomaly. */
+/** Violations that the log checker found. All findings of one type are merged into one anomaly. */
 import type { Anomaly } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -9,11 +9,10 @@ import type { LogOperation } from './records.ts'
 
 export interface Finding {
   readonly type: string
-  /** The message that is concerned. */
   readonly message: Message
   /** The operations that prove it. */
   readonly operations: readonly LogOperation[]
-  /** The proof in words. */
+  /** A human-readable explanation of the proof. */
   readonly why: string
 }
 

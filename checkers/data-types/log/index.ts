@@ -1,22 +1,23 @@
 /**
- * Whether a log with partitions keeps every acknowledged message, at one offset, and gives messages to its clients in order.
- * The names are those of Jepsen's Kafka tests (jepsen.io/analyses: Redpanda 21.10.1, Bufstream 0.1.0).
+ * Checks that a partitioned log keeps every acknowledged message at exactly one offset, and delivers messages in order. The
+ * anomaly names follow Jepsen's Kafka tests (jepsen.io/analyses: Redpanda 21.10.1, Bufstream 0.1.0).
  *
- * - `lost-write`: nobody got an acknowledged message, although a client got what is behind it.
- * - `unseen`: nobody got an acknowledged message, although a client reached the end of the log (sessions.ts).
- * - `vanished`: the same for a message that clients had polled earlier, and never again.
- * - `lost-commit`: a new member of the consumer group got a message before the group's committed offset.
- * - `inconsistent-offsets`: two messages at one offset. `duplicate`: one message at two offsets.
- * - `poll-skip`, `nonmonotonic-poll`: a client missed messages between two polls, or went back; with `int-`, within one.
- * - `nonmonotonic-send`: two messages of one process are in the wrong order; with `int-`, of one operation.
- * - `int-send-skip`: another message is between those of a transaction; a violation only if transactions are isolated.
- * - `precommitted-read`: a transaction polled what it sent itself. `G1a`: a client got a message whose sending failed.
- * - `G1c`: transactions polled messages of each other. `G0`: their messages are in a contradictory order, if isolated.
- *   `G1c-realtime`: such a cycle also has a transaction that completed before the next one began.
- * - `unexpected`: a client got a message before it was sent.
+ * - `lost-write`: no poll returned an acknowledged message, although a client polled a later one.
+ * - `unseen`: no poll returned an acknowledged message, although a client reached the end of the log (sessions.ts).
+ * - `vanished`: a message was polled, but a client later reached the end of the log without it, and it never reappeared.
+ * - `lost-commit`: a new member of the consumer group polled a message below the group's committed offset.
+ * - `inconsistent-offsets`: two messages are at one offset. `duplicate`: one message is at two offsets.
+ * - `poll-skip`, `nonmonotonic-poll`: a client skipped messages or went back between polls; with `int-`, within one
+ *   operation.
+ * - `nonmonotonic-send`: two messages of one process are in the wrong order; with `int-`, within one operation.
+ * - `int-send-skip`: another message lies between those of a transaction. This is a violation only if transactions are
+ *   isolated.
+ * - `precommitted-read`: a transaction polled its own message. `G1a`: a client polled a message whose send failed.
+ * - `G0`, `G1c`, `G1c-realtime`: dependency cycles among transactions (cycles.ts).
+ * - `unexpected`: a client polled a message before it was sent.
  *
- * A message with an unknown outcome may be in the log or not, unless a client got another message of its transaction.
- * Offsets may have gaps. O(n log n).
+ * An indeterminate send may be in the log or not, unless a client polled another message of its transaction. Offsets may
+ * have gaps. O(n log n), plus a scan of the sessions for each message and of the commits for each poll of a group member.
  */
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import { type Chosen, defineOptions } from '../../shared/checker-options.ts'

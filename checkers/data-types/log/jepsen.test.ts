@@ -1,4 +1,4 @@
-/** The situations of the tests of Jepsen's Kafka checker (jepsen.tests.kafka), and histories in its form. */
+/** The scenarios from the tests of Jepsen's Kafka checker (jepsen.tests.kafka), and histories in its format. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
@@ -351,7 +351,7 @@ describe('log agrees with Jepsen if', () => {
     expect(judge(operations)).toMatch(/^G1c-realtime/)
   })
 
-  test('cycles with the order of sends count only between isolated transactions', () => {
+  test('a cycle has ww edges, which count only if transactions are isolated', () => {
     const all = poll(3, 'x0=a x1=b y0=c y1=d')
     const crossed = [together(send(1, 'x0=a y1=d'), send(2, 'x1=b y0=c')), all]
     const mixed = [
@@ -378,7 +378,7 @@ const step = fc.record({
   thread: fc.nat(2),
   f: fc.constantFrom('txn', 'txn', 'txn', 'txn', 'assign', 'subscribe'),
   partitions: fc.subarray(['x', 'y'], { minLength: 1 }),
-  /** A partition to send to, or the most messages to poll. */
+  /** A partition to send to, or the maximum number of messages to poll. */
   calls: fc.array(fc.constantFrom<string | number>('x', 'y', 0, 1, 2), {
     minLength: 1,
     maxLength: 3,

@@ -79,7 +79,7 @@ const departures: Readonly<Record<string, readonly string[]>> = {
   unexpected: [...poll(1, [1, 1]), ...send(0, 1)],
 }
 
-describe('a log departs from its promise with', () => {
+describe('the log checker reports', () => {
   test.each(Object.entries(departures))('%s', (type, text) => {
     expect(found(judge(...text)).map((anomaly) => anomaly.type)).toEqual([type])
   })
@@ -112,14 +112,14 @@ describe('a log departs from its promise with', () => {
     })
   })
 
-  test('half of a transaction whose outcome is unknown', () => {
+  test('a partly visible indeterminate transaction', () => {
     const torn = ['invoke', 'info'].map((type) => `0 ${type} txn [["send", 0, 1], ["send", 0, 2]]`)
     expect(found(judge(...torn, ...assign(1, 0), ...poll(1, [0, 1]), ...poll(1)))).toMatchObject([
       { type: 'unseen', elements: [2] },
     ])
   })
 
-  test('a poll in a transaction that failed', () => {
+  test('a failed transaction that polled its own message', () => {
     const verdict = judge(
       '0 invoke txn [["send", 0, 1], ["poll", null]]',
       '0 fail txn [["send", 0, 1], ["poll", {"0": [[0, 1]]}]] !aborted',
@@ -127,7 +127,7 @@ describe('a log departs from its promise with', () => {
     expect(found(verdict)).toMatchObject([{ type: 'G1a' }, { type: 'precommitted-read' }])
   })
 
-  test('a proof that names the operations', () => {
+  test('a lost write with the operations that prove it', () => {
     expect(found(judge(...departures['lost-write']!))).toEqual([
       {
         type: 'lost-write',
@@ -141,16 +141,16 @@ describe('a log departs from its promise with', () => {
   })
 })
 
-describe('a log keeps its promise', () => {
+describe('a log is valid', () => {
   const unknown = ['0 invoke send [["send", 0, 1]]', '0 info send [["send", 0, 1]] !timeout']
 
-  test('if a message with an unknown outcome is missing, or there', () => {
+  test('whether or not an indeterminate send appears in it', () => {
     const rest = [...send(2, 2), ...assign(1, 0)]
     expect(judge(...unknown, ...rest, ...poll(1, [7, 2])).valid).toBe(true)
     expect(judge(...unknown, ...rest, ...poll(1, [6, 1], [7, 2])).valid).toBe(true)
   })
 
-  test('if a client begins behind messages, or again after an error', () => {
+  test('if a client is assigned a later offset, or restarts after an error', () => {
     const sent = [...send(0, 1, 2, 3), ...poll(2, [1, 1], [2, 2], [3, 3])]
     expect(judge(...sent, ...assign(1, 3), ...poll(1, [3, 3])).valid).toBe(true)
     const error = ['1 invoke poll [["poll", null]]', '1 fail poll [["poll", null]] !timeout']
@@ -163,7 +163,7 @@ describe('a log keeps its promise', () => {
     expect(judge(...send(0, [1, 1]), open, ...poll(1, [1, 1], [2, 2])).valid).toBe(true)
   })
 
-  test('if a group divides the partitions anew', () => {
+  test('if a consumer group rebalances', () => {
     const text = [...send(0, 1), '1 invoke subscribe [0]', '1 ok subscribe [0]']
     expect(judge(...text, ...poll(1, [1, 1]), ...poll(1, [1, 1])).valid).toBe(true)
     const again = ['poll', { 0: [[1, 1]] }]
@@ -184,20 +184,20 @@ describe('a log keeps its promise', () => {
 })
 
 describe('a log is unknown', () => {
-  test('if nobody got far enough to miss a message', () => {
+  test('if no client polled far enough to miss an acknowledged message', () => {
     expect(judge(...send(0, 1, 2), ...poll(1, [1, 1]))).toMatchObject({
       valid: 'unknown',
       reason: 'nobody got 1 acknowledged messages, but no client is known to have passed them',
     })
   })
 
-  test('if nobody got a message, or one was sent twice', () => {
+  test('if no message was polled, or a message was sent twice', () => {
     expect(judge(...send(0, 1))).toMatchObject({ valid: 'unknown', code: 'vacuous' })
     expect(judge(...send(0, 1, 1))).toMatchObject({ valid: 'unknown' })
   })
 })
 
-test('the checker finds what the definitions find', () => {
+test('on random histories the checker agrees with the oracle', () => {
   fc.assert(
     fc.property(logHistories, (history) => {
       const verdict = logWith({ transactions: 'isolated' })(history, unlimited)
@@ -224,11 +224,11 @@ test('a correct log is never a violation', () => {
   )
 })
 
-test('the operations of a proof depart by themselves', () => {
+test('the operations of a proof show the anomaly on their own', () => {
   fc.assert(
     fc.property(logHistories, (history) => {
       const anomalies = found(log(history, unlimited))
-      // Without the other operations, such a message would be elsewhere.
+      // Skip conflicting offsets: without the other operations, such a message could get a different offset.
       fc.pre(!anomalies.some(({ type }) => ['duplicate', 'inconsistent-offsets'].includes(type)))
       for (const { type, ops } of anomalies)
         expect(Object.keys(logAnomalies(only(history, ops)))).toContain(

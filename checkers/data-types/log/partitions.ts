@@ -1,9 +1,9 @@
-/** What all operations together say about the partitions of a log: where each message is, and what is at each offset. */
+/** Reconstructs the partitions from all operations: the offsets of each message, and the messages at each offset. */
 import { FAIL, OK } from '../../core/history/history.ts'
 import { NotInModel, type Primitive } from '../../core/model.ts'
 import type { LogOperation } from './records.ts'
 
-/** An operation that saw a message at an offset. */
+/** An observation of a message at an offset. */
 export interface Sight {
   readonly offset: number
   readonly message: Message
@@ -16,11 +16,11 @@ export class Message {
   /** The first and the last operation that polled it. */
   poller: LogOperation | undefined
   lastPoller: LogOperation | undefined
-  /** Whether a poll that succeeded returned it. An aborted transaction must get its messages again. */
+  /** Whether a successful operation polled it. Polls of an aborted transaction do not count: their messages must be redelivered. */
   isDelivered = false
   /** The operation that proves it committed: its acknowledged send, or the first poll of any message of its transaction. */
   confirmation: LogOperation | undefined
-  /** The first sight at each of its offsets; a correct log has one. */
+  /** The first observation at each of its offsets. In a correct log, a message has one offset. */
   readonly sights: Sight[] = []
 
   constructor(
@@ -37,7 +37,7 @@ export class Partition {
   readonly messages = new Map<Primitive, Message>()
   /** The first message seen at each offset. */
   readonly first = new Map<number, Sight>()
-  /** Other messages seen at the same offsets. */
+  /** Pairs of observations of different messages at the same offset. */
   readonly conflicts: (readonly [Sight, Sight])[] = []
   private all: Float64Array | undefined
 
@@ -60,7 +60,7 @@ export class Partition {
     else this.conflicts.push([first, sight])
   }
 
-  /** What is first seen from one offset up to another one, without it. */
+  /** The observation with the lowest offset in the range [from, to), if any. */
   firstBetween(from: number, to: number): Sight | undefined {
     this.all ??= Float64Array.from(this.first.keys()).sort()
     const offsets = this.all
@@ -114,7 +114,10 @@ export const collectPartitions = (
   return partitions
 }
 
-/** The sends of one operation are atomic: if a client got one message, all are in the log, at the offsets that they reported. */
+/**
+ * Marks the messages of an operation as committed if it was acknowledged or one of them was polled. Its sends are atomic, so
+ * all of them are then in the log, at the offsets that they reported.
+ */
 const confirmMessages = (
   sender: LogOperation,
   partitions: ReadonlyMap<string, Partition>,
@@ -135,7 +138,7 @@ const confirmMessages = (
   }
 }
 
-/** The operations that prove a sight: a send of unknown outcome proves nothing without the poll that confirms it. */
+/** The operations that prove an observation. An indeterminate send also needs the poll that confirms it. */
 export const proofOf = ({ operation, message }: Sight): readonly LogOperation[] =>
   operation === message.sender ? [operation, message.confirmation ?? operation] : [operation]
 

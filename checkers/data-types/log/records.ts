@@ -22,7 +22,7 @@ export interface Polled {
   readonly messages: readonly (readonly [offset: number | undefined, message: Primitive])[]
 }
 
-/** An offset; the beginning of a partition; or undefined for the place where the client is. */
+/** An offset, the beginning of the partition, or undefined for the client's current position. */
 export type Start = number | 'beginning' | undefined
 
 /** One client operation, in the order of the completions. */
@@ -110,7 +110,7 @@ const readList = (value: unknown): readonly unknown[] => {
   throw new NotInModel(CALLS)
 }
 
-/** The calls of an operation that did not succeed. Its completion has the results of some of them, or an error. */
+/** Merges the calls of a failed or indeterminate operation with its completion, which has partial results or an error. */
 const mergeCalls = (asked: unknown, answered: unknown): readonly unknown[] => {
   const results = Array.isArray(answered) && answered.every(Array.isArray) ? answered : []
   return [...results, ...readList(asked).slice(results.length)]

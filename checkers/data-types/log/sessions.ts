@@ -1,10 +1,11 @@
 /**
- * Follows each client through the log. A client must get all messages of an assigned partition in order. It keeps its position
- * through errors and through assignments that name the partition again; an aborted transaction returns to where it began. A
- * member of a consumer group keeps it only within one operation, because the group may divide the partitions anew.
+ * Tracks the position of each consumer in each partition. A client must receive all messages of an assigned partition in
+ * order. It keeps its position across errors, and across assignments that include the partition again. An aborted
+ * transaction rewinds to where it began. A member of a consumer group keeps its position only within one operation, because
+ * the group may rebalance.
  *
- * schism's clients are assigned offsets, Jepsen's are not. With an offset, an empty list shows the end of the partition, and an
- * error outside a transaction ends the assignment, because the client may be replaced.
+ * schism assigns its clients explicit offsets; Jepsen does not. With an explicit offset, an empty poll means the end of the
+ * partition, and an error outside a transaction ends the assignment, because the client may be replaced.
  */
 import { INVOKE, OK } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -16,15 +17,15 @@ import type { LogOperation, Polled, Start } from './records.ts'
 export interface Session {
   /** Whether its assignment named an offset. */
   readonly hasOffset: boolean
-  /** The first offset that it had to get, and the assignment or poll that says so; undefined until it is known. */
+  /** The first offset that it had to receive, and the assignment or poll that set it; undefined until known. */
   start: number | undefined
   began: LogOperation | undefined
-  /** The next offset that it must get, and the operation that says so. */
+  /** The next offset that it must receive, and the operation that set it. */
   next: number | undefined
   last: LogOperation | undefined
-  /** The poll that got furthest. */
+  /** The highest offset that it polled. */
   furthest: { readonly offset: number; readonly poll: LogOperation } | undefined
-  /** The message that was sent last among those that it got. */
+  /** The most recently sent message that it polled. */
   latest: { readonly message: Message; readonly poll: LogOperation } | undefined
   /** The last poll that reached the end of the partition. */
   ended: LogOperation | undefined
@@ -41,7 +42,8 @@ export const followSessions = (
 ): Followed => {
   const follower = new Follower(partitions)
   for (const operation of operations) follower.follow(operation)
-  // Without offsets, a client begins at the beginning or behind what clients have polled, so together they leave no gap.
+  // Without explicit offsets, a client starts at the beginning or where earlier polls stopped. Together, the sessions then
+  // cover the log from offset 0.
   if (!operations.some(namesOffsets))
     for (const session of [...follower.sessions.values()].flat())
       if (session.start !== undefined) session.start = 0
@@ -92,7 +94,7 @@ class Follower implements Followed {
     return { isSubscribed: false, sessions }
   }
 
-  /** The polls of an operation that did not succeed must be right too, but they move only copies of the sessions. */
+  /** Checks the polls of a failed or indeterminate operation on copies of the sessions, so that positions do not advance. */
   private fail({ sessions }: Client, operation: LogOperation): void {
     const copies = new Map<string, Session>()
     this.poll(operation, (name) => {
@@ -169,7 +171,7 @@ const advance = (
   return findings
 }
 
-/** A message that is not the next one of its session. */
+/** Reports a poll that goes back, or that skips an offset known to hold a message. */
 const findJump = (
   { next, last }: Session,
   message: Message,

@@ -1,6 +1,6 @@
 /**
- * Describes each type of anomaly of a set in one sentence, with the fewest operations that prove it for one
- * element: for a lost one its add and the last read that had to hold it.
+ * Formats set anomalies. Each type gets one sentence and a minimal proof for one example element. For a lost element, the
+ * proof is its add and the last read that should have contained it.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -9,7 +9,7 @@ import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
 import { type ElementFates, NEVER } from './element-fates.ts'
 import type { Gap } from './final-gaps.ts'
 
-/** Numbers of the elements of each kind, in the order of their first appearance. */
+/** The element IDs in each category, in order of first appearance. */
 export interface Groups {
   /** Number of acknowledged adds. */
   acked: number
@@ -121,7 +121,7 @@ export class AnomalyFormatter {
     return makeAnomaly(this.history, type, summary, proof, values)
   }
 
-  /** Invocations which show that the read had to hold the element. */
+  /** The invocations that prove that the element existed before the read that lacks it. */
   private knownBy(element: number): number[] {
     const { acked, ackedAdd, attempted, firstSeen, missing, reads } = this.fates
     const lacking = reads[missing[element]!]!
@@ -130,7 +130,7 @@ export class AnomalyFormatter {
     return attempted[element] === NEVER ? [seenBy] : [attempted[element]!, seenBy]
   }
 
-  /** Position from which on the element was certainly there. */
+  /** The position from which the element was certainly in the set. */
   private knownAt(element: number): number {
     const acked = this.fates.acked[element]!
     const seen = this.fates.firstSeen[element]!

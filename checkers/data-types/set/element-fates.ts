@@ -1,6 +1,6 @@
 /**
- * When each element of a set was added, acknowledged, read and missed, in columns by element. Near-linear in
- * the adds and the total length of the reads.
+ * Computes when each element of a set was added, acknowledged, read and missed, in columns indexed by element. The cost is
+ * near-linear in the number of adds and the total length of the reads.
  */
 import { FAIL, type History, NONE, OK } from '../../core/history/history.ts'
 import type { Primitive } from '../../core/model.ts'
@@ -21,30 +21,28 @@ export interface ElementFates {
   readonly acked: Int32Array
   /** The first invocation of an add, failed or not, or NEVER. */
   readonly attempted: Int32Array
-  /** Completions of the first and the last read that held it, or NEVER. */
+  /** Completions of the first and the last read that contained it, or NEVER. */
   readonly firstSeen: Int32Array
   readonly lastSeen: Int32Array
-  /** Invocation of the read invoked last that held it, or NEVER. */
+  /** The latest invocation of a read that contained it, or NEVER. */
   readonly lastPresent: Int32Array
-  /** From when on it was certainly there: its acknowledgement, or the first read that held it; or NEVER. */
+  /** When it was first known to exist: its acknowledgement or the end of a read of it, whichever is earlier; or NEVER. */
   readonly known: Int32Array
-  /** Of the reads invoked after that without it: number of the one invoked last, or NEVER. */
+  /** The index of the last read that was invoked after `known` and lacks the element, or NEVER. */
   readonly absent: Int32Array
-  /** The same of the reads that had to hold it. */
+  /** Like `absent`, but only if that read was required to contain the element. */
   readonly missing: Int32Array
-  /** A read that held it before an add that did not fail was invoked, or NEVER. */
+  /** A read that returned it before any add that did not fail was invoked, or NEVER. */
   readonly unexpected: Int32Array
-  /** A read that held it more than once, or NEVER. */
+  /** A read that contained it more than once, or NEVER. */
   readonly doubled: Int32Array
   /** In the order of their completions. */
   readonly reads: readonly SetRead[]
 }
 
 /**
- * @param seenIsKnown whether a read must also hold what other reads had returned before it began
- *
- * @param initial elements that the set held before the first event
- *
+ * @param seenIsKnown whether a read must also contain the elements that other reads returned before it began
+ * @param initial the elements of the set before the first event
  * @throws NotInModel
  */
 export const traceElements = (
@@ -103,7 +101,7 @@ const noteAdd = (
 
 const noteRead = (fates: ElementFates, read: SetRead, at: number): void => {
   for (const element of read.elements) {
-    // Every read has another completion, so this read holds the element twice.
+    // Completions are unique, so this read contains the element twice.
     if (fates.lastSeen[element] === read.end) fates.doubled[element] = at
     if (fates.firstSeen[element] === NEVER) fates.firstSeen[element] = read.end
     fates.lastSeen[element] = read.end
@@ -114,9 +112,14 @@ const noteRead = (fates: ElementFates, read: SetRead, at: number): void => {
 }
 
 /**
- * Visits the reads from the one invoked last to the first. Each remaining element is either in the read, or
- * absent from it and done. Elements that became known later drop out. So the work is linear in the elements and
- * the length of the reads.
+ * Fills in `known` and `absent`: for each element, the last read that lacks it although it was known before the read began.
+ *
+ * Visits the reads in reverse order of invocation, with a list of candidate elements. A candidate leaves the list at the
+ * first read that lacks it, or once the reads begin before it was known. For example, if x is acknowledged and then the
+ * reads {}, {}, {x} follow, x survives the third read and is recorded as absent from the second.
+ *
+ * A candidate survives a read only by being in it. So, after sorting, the work is linear in the number of elements and the
+ * total length of the reads.
  */
 const findAbsent = (fates: ElementFates, meter: Meter): void => {
   const { acked, firstSeen, known, absent, reads } = fates
@@ -159,6 +162,6 @@ const findMissing = (
   }
 }
 
-/** Whether no read that ended after the one that lacks it began held the element. */
+/** Whether a required element is missing from a read, and from every read that ended after that read began. */
 export const isLost = ({ missing, lastSeen, reads }: ElementFates, element: number): boolean =>
   missing[element] !== NEVER && lastSeen[element]! < reads[missing[element]!]!.start

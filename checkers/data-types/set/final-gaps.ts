@@ -1,7 +1,7 @@
 /**
- * What single replicas lack in the end, by their own last reads (`shared/quiescence.ts`). If the history names
- * no nodes, two processes may have read the same replica while it caught up; then a last read counts only if no
- * later read held the element.
+ * Finds acknowledged elements that are missing from the final reads of some replicas (`shared/quiescence.ts`). If the
+ * history names no nodes, two processes may have read the same replica while it caught up. A final read then counts only if
+ * no later read contains the element.
  */
 import type { History } from '../../core/history/history.ts'
 import { readObservations } from '../../shared/fault-events.ts'
@@ -84,7 +84,7 @@ const findGaps = (
   })
 }
 
-/** Only runs promise to read every node in the end; in other histories one read may be enough. */
+/** Only schism's own runs, which record a final phase, must read every node. In other histories, one read may be enough. */
 const listUnreadNodes = (history: History, sites: readonly ReplicaReads[]): readonly string[] =>
   readObservations(history).some((one) => one.kind === 'phase' && one.phase === 'final')
     ? listNodes(history).filter((node) => !sites.some(({ name }) => name === node))

@@ -1,25 +1,24 @@
 /**
- * A grow-only set, by `add` of an element and `read` of all elements: is everything that was acknowledged still
- * there? As in Jepsen's set and set-full.
+ * Checks that a grow-only set keeps every acknowledged element, like Jepsen's set and set-full. `add` inserts an element,
+ * and `read` returns all elements.
  *
- * A read that began after an add was acknowledged and lacks its element is a violation of linearizability:
- * - `lost`: no read that ended after that one began held the element.
- * - `divergence`: a replica lacked it to the end while others held it.
- * - `stale`: it was only late. This is a violation only with `linearizable: true`.
+ * If a read begins after an add was acknowledged and lacks its element, the element is one of:
+ * - `lost`: it is also missing from every read that ended after that read began.
+ * - `divergence`: the final reads of one replica lack it, but other replicas have it.
+ * - `stale`: it appeared later. This is a violation only with `linearizable: true`.
  *
- * The last reads of a replica must begin after the faults were healed and the adds had ended. If the system did
- * not serve again after its faults, or the run was cut off, there are no final reads, and missing elements are not
- * judged unless linearizability is promised.
- * - `unexpected`: an element was read before an add that did not fail had begun.
- * - `duplicated`: a read holds an element twice.
+ * The other outcomes are:
+ * - `unexpected`: an element was read before any add of it that did not fail had begun.
+ * - `duplicated`: a read contains an element twice.
  * - with `order`, the anomalies of `order.ts`.
- * - `recovered` is no anomaly: the add of the element has an unknown outcome.
+ * - `recovered`, which is not an anomaly: an indeterminate add took effect.
+ * - `neverRead`: no read had to contain an acknowledged element. The verdict is then `unknown`.
  *
- * Acknowledged elements that no read had to hold (`neverRead`) make the verdict `unknown`.
+ * Final reads must begin after all faults were healed and all adds had ended. If the system did not recover or the run was
+ * cut off, there are no final reads, and missing elements are violations only with `linearizable: true`.
  *
- * Differences from Jepsen's set-full: of two overlapping reads it takes the one invoked last for the later one,
- * and it also reports elements as lost that were only read and never acknowledged; here that takes
- * `linearizable: true`.
+ * Jepsen's set-full differs in two ways. It orders overlapping reads by their invocations. It also reports an element as
+ * lost that was read but never acknowledged, which here requires `linearizable: true`.
  */
 import type { Checker, CheckerPlugin, InitialValues, Stats } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -35,11 +34,11 @@ import { type FinalGaps, findFinalGaps } from './final-gaps.ts'
 import { findDisorder, type OrderRule } from './order.ts'
 
 export interface SetOptions {
-  /** Whether every read must hold everything that was acknowledged or read before it began; false unless given. */
+  /** Whether every read must contain all elements that were acknowledged or read before it began; false by default. */
   readonly linearizable?: boolean
   /** The orders that reads must respect (`order.ts`); none unless given. */
   readonly order?: readonly OrderRule[]
-  /** The elements before the first add, of every key or of single ones. */
+  /** The initial elements, for all keys or per key. */
   readonly beginning?: InitialValues
 }
 
@@ -73,7 +72,7 @@ export const setWith = ({
       formatter.formatDuplicated(),
     ].filter((anomaly) => anomaly !== undefined)
     return makeVerdict(
-      // A lost element also breaks the order of reads, which would only say the same again.
+      // A lost element also violates the order rules, so check those only if there is no other anomaly.
       anomalies.length > 0 ? anomalies : [findDisorder(history, fates, order, meter)],
       [unjudged.length + ending.unread.length > 0 ? { code: 'no-final-reads', reason } : undefined],
       stats,
@@ -81,7 +80,7 @@ export const setWith = ({
     )
   })
 
-/** Elements may be read late. */
+/** The eventually consistent set checker: stale reads are allowed. */
 export const set: Checker = setWith({})
 
 const classifyElements = (fates: ElementFates, { gaps }: FinalGaps, isFinal: boolean): Groups => {
@@ -150,9 +149,10 @@ const makeStats = (history: History, fates: ElementFates, groups: Groups): Stats
 }
 
 /**
- * Latencies of elements. `visible`: from the acknowledgement to the first read that holds the element.
- * `stable`: from when it was known, by acknowledgement or by a read, to the last read that lacked it; 0 if none
- * did. `lost`: the same to the last read that held a lost element.
+ * Measures three latencies per element:
+ * - `visible`: from the acknowledgement to the first read that contains the element.
+ * - `stable`: from when it became known, by acknowledgement or by a read, to the last read that lacked it; 0 if none did.
+ * - `lost`: from when a lost element became known to the last read that contained it.
  */
 const measureVisibility = (history: History, fates: ElementFates, { lost }: Groups) => {
   const { time } = history.columns

@@ -26,7 +26,7 @@ const examples: Readonly<Record<OrderRule, readonly (readonly string[])[]>> = {
   'causal-reverse': [add(0, 1), add(1, 2), read(2, 2)],
 }
 
-test.each(orderRules)('%s is a violation only where it is forbidden', (rule) => {
+test.each(orderRules)('%s is a violation only if that rule is enabled', (rule) => {
   const history = lines(...examples[rule].flat(), ...[0, 1, 2, 3].flatMap((one) => read(one, 1, 2)))
   expect(typesOf(setWith({ order: [rule] })(history, unlimited))).toEqual([rule])
   expect(setWith({})(history, unlimited).valid).toBe(true)
@@ -39,7 +39,7 @@ interface Step {
   readonly mask?: number
 }
 
-/** Whether the steps have an order that keeps that of each process, and in which every read returns the whole set. */
+/** Whether some order of the steps respects each process's order, and has every read return the current set. */
 const isSequential = (steps: readonly Step[], state = 0): boolean =>
   steps.length === 0 ||
   steps.some((step, at) => {
@@ -51,7 +51,7 @@ const isSequential = (steps: readonly Step[], state = 0): boolean =>
 
 const PROCESSES = [0, 1, 2]
 
-test('the session guarantees without long forks are exactly sequential consistency', () => {
+test('the session guarantees plus the long-fork rule are equivalent to sequential consistency', () => {
   const check = setWith({ order: orderRules.filter((rule) => rule !== 'causal-reverse') })
   const drawn = fc.record({
     process: fc.constantFrom(...PROCESSES),

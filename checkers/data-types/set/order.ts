@@ -1,18 +1,18 @@
 /**
- * The orders that the reads of a grow-only set must respect. The first four rules are the session guarantees (Terry et
- * al. 1994), which together are causal consistency. With `long-fork` they are sequential consistency: the reads then
- * form a chain, and each add fits in just before the first read that holds it.
+ * Checks order rules on the reads of a grow-only set. The first four are the session guarantees (Terry et al. 1994), which
+ * together give causal consistency. With `long-fork` they give sequential consistency: the reads then form a chain under
+ * inclusion, and each add can be placed just before the first read that contains it.
  *
- * Each rule is named after the anomaly that breaks it:
- * - `read-your-writes`: a read holds the acknowledged adds of its own process.
- * - `monotonic-reads`: a read holds all that the previous read of its process held.
- * - `monotonic-writes`: a read that holds an element holds the earlier adds of that element's process.
- * - `writes-follow-reads`: a read that holds an element holds all that the element's process had read before.
- * - `long-fork`: of any two reads, one holds all that the other holds.
- * - `causal-reverse`: a read that holds an element holds all that were acknowledged before its add began.
+ * Each rule has the name of the anomaly that violates it:
+ * - `read-your-writes`: a read contains the acknowledged adds of its own process.
+ * - `monotonic-reads`: a read is a superset of the previous read of its process.
+ * - `monotonic-writes`: a read that contains x also contains the earlier adds of the process that added x.
+ * - `writes-follow-reads`: a read that contains x also contains everything that x's process had read before adding x.
+ * - `long-fork`: of any two reads, one is a subset of the other.
+ * - `causal-reverse`: a read that contains x also contains every element acknowledged before the add of x began.
  *
- * Expects that every element is added once, and that no read holds an element twice or before its add.
- * O(length of the reads); without `long-fork`, `writes-follow-reads` takes that times the number of processes.
+ * Assumes that every element is added once, and that no read contains an element twice or before its add. O(length of the
+ * reads); without `long-fork`, `writes-follow-reads` multiplies that by the number of processes.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -48,18 +48,18 @@ export const findDisorder = (
 }
 
 class ReadOrder {
-  /** By element: the read that was marked last among those that hold it. */
+  /** By element: the most recently marked read that contains it. */
   private readonly heldBy: (SetRead | undefined)[]
   /** By element: the previous acknowledged add of its process, and the previous read. */
   private readonly previousAdd: Int32Array
   private readonly readBeforeAdd: (SetRead | undefined)[]
-  /** By read: the same. */
+  /** By read: the number of earlier acknowledged adds of its process, and the previous read of its process. */
   private readonly before = new Map<SetRead, { adds: number; read: SetRead | undefined }>()
   /** By process: its acknowledged adds, in their order. */
   private readonly addsOf = new Map<number, number[]>()
   /** The acknowledged elements, in the order of their acknowledgements. */
   private readonly acknowledged: readonly number[]
-  /** Whether the reads are known to form a chain, so that their sizes tell which holds which. */
+  /** Whether the reads are known to form a chain. If so, comparing their sizes decides inclusion. */
   private isChain = false
 
   constructor(
@@ -93,7 +93,10 @@ class ReadOrder {
     }
   }
 
-  /** Two reads of which each holds an element that the other lacks. */
+  /**
+   * Finds two reads of which neither is a subset of the other, such as {1, 2} and {1, 3}. Sorted by size, the reads form a
+   * chain exactly when each is a subset of the next, so it is enough to compare neighbours.
+   */
   findFork(): Anomaly | undefined {
     const bySize = this.fates.reads.toSorted((a, b) => a.elements.length - b.elements.length)
     for (let at = 1; at < bySize.length; at++) {
@@ -110,7 +113,7 @@ class ReadOrder {
     return undefined
   }
 
-  /** A read that lacks an element which one of the other rules demands. */
+  /** Finds a read that lacks an element required by a rule other than `long-fork`. */
   findGap(): Anomaly | undefined {
     const checks = {
       'read-your-writes': this.checkOwnAdds,
@@ -156,8 +159,8 @@ class ReadOrder {
   }
 
   private checkReadsBeforeAdds(read: SetRead): Anomaly | undefined {
-    // Without a chain, each comparison costs the length of a read. The last one of each process is enough, because the
-    // rule is only used together with `monotonic-reads`.
+    // Without a chain, each comparison costs the length of a read. It is enough to compare with the last read of each process,
+    // because this rule is only used together with `monotonic-reads`.
     const lastAdds = new Map<number, number>()
     for (const element of read.elements) {
       const earlier = this.readBeforeAdd[element]

@@ -11,7 +11,7 @@ const numRuns = runsOf(2500)
 const seed = 20261121
 const set = setWith({})
 
-/** One millisecond an event, as in `checker_test.clj`. */
+/** Events are one millisecond apart, as in `checker_test.clj`. */
 const at = (...text: readonly string[]): History =>
   History.from(
     [...lines(...text)].map(({ index: _, ...event }, ms) => ({ ...event, time: ms * 1e6 })),
@@ -106,7 +106,7 @@ describe("Jepsen's set-full-test", () => {
 
 type Fate = 'lost' | 'divergence' | 'stale-read' | undefined
 
-/** The definition, element by element and read by read. */
+/** The oracle: classifies one element directly from the definition. */
 const fateOf = (history: History, element: number, linearizable: boolean): Fate => {
   const all = [...history.operations()]
   const reads = all.filter(({ invoke, outcome }) => invoke.f === 'read' && outcome === 'ok')
@@ -132,7 +132,7 @@ const fateOf = (history: History, element: number, linearizable: boolean): Fate 
   const rest = disturbance?.index ?? -1
   const nodes = [...new Set(reads.map(({ invoke }) => invoke.node))]
   if (nodes.some((node) => node !== undefined)) {
-    /** What a node shows in the end: its reads that none of its reads certainly follows. */
+    /** The final reads of each node: those that no other read of the node follows. */
     const last = nodes
       .map((node) => reads.filter(({ invoke }) => invoke.node === node))
       .map((own) => own.filter((read) => !own.some((later) => before(read, later))))
@@ -173,7 +173,7 @@ const finals = fc.array(
   { maxLength: 6 },
 )
 
-/** Updates and reads, then reads alone, of which some overlap; some tell to which of three nodes each process speaks. */
+/** Adds and reads, followed by final reads that may overlap. Some histories assign each process to one of three nodes. */
 const histories = fc
   .tuple(interleaved, finals, fc.boolean())
   .map(([history, reads, isReplicated]) => {
@@ -195,7 +195,7 @@ const histories = fc
   })
 
 describe.each([false, true])('on random histories, linearizable: %s', (linearizable) => {
-  test('the fate of each element is that of the definition, and every proof departs by itself', () => {
+  test('every element is classified as by the oracle, and proofs of loss and divergence hold on their own', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const verdict = setWith({ linearizable })(history, unlimited)
@@ -222,7 +222,7 @@ describe.each([false, true])('on random histories, linearizable: %s', (lineariza
   })
 })
 
-test('a lagging replica costs no more than its answers are long', () => {
+test('20,000 empty reads after 20,000 adds are checked within two seconds', () => {
   const events: EventInput[] = []
   const count = 20_000
   for (let i = 0; i < count; i++) {

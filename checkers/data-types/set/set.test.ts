@@ -16,7 +16,7 @@ const read = (process: number, elements: readonly number[]): string[] => [
   `${process} ok read ${JSON.stringify(elements)}`,
 ]
 const judge = (...text: readonly string[]): Verdict => set(lines(...text), unlimited)
-/** Each process at a node of its own: process 1 at n1. */
+/** Puts each process on its own node: process 1 on n1. */
 const replicated = (...text: readonly string[]): History =>
   History.from([...lines(...text)].map((event) => ({ ...event, node: `n${event.process}` })))
 const unplaced = ({ index: _, time: __, ...event }: EventInput): EventInput => event
@@ -24,7 +24,7 @@ const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
 describe('a set is valid when', () => {
-  test('the final read holds what was acknowledged', () => {
+  test('the final read contains every acknowledged element', () => {
     const verdict = judge(...add(0, 1), ...add(1, 2), ...read(0, [1, 2]))
     expect(verdict).toMatchObject({ valid: true, stats: { acknowledged: 2, lost: 0, reads: 1 } })
   })
@@ -35,12 +35,12 @@ describe('a set is valid when', () => {
     expect(strict(lines(...text), unlimited).valid).toBe(true)
   })
 
-  test('an add of unknown outcome shows, and counts as recovered', () => {
+  test('an indeterminate add appears, and counts as recovered', () => {
     const text = ['0 invoke add 1', '0 info add 1 !timeout', ...add(1, 2), ...read(1, [2, 1])]
     expect(judge(...text)).toMatchObject({ valid: true, stats: { recovered: 1, lost: 0 } })
   })
 
-  test('an add of unknown outcome never shows', () => {
+  test('an indeterminate add never appears', () => {
     const text = ['0 invoke add 1', '0 info add 1 !timeout', ...add(1, 2), ...read(1, [2])]
     expect(judge(...text).valid).toBe(true)
   })
@@ -52,7 +52,7 @@ describe('a set is valid when', () => {
   })
 })
 
-describe('a set is a violation when', () => {
+describe('a set is invalid when', () => {
   test('the final read lacks an acknowledged element: it is lost', () => {
     const [anomaly] = found(judge(...add(0, 1), ...add(0, 2), ...add(1, 3), ...read(2, [1])))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [2, 6], elements: [2, 3] })
@@ -61,7 +61,7 @@ describe('a set is a violation when', () => {
     )
   })
 
-  test('a node lacks an acknowledged element to the end, whatever the others hold', () => {
+  test('a node never gets an acknowledged element that other nodes have', () => {
     const adds = [...add(1, 5), ...add(2, 6), ...add(3, 7)]
     const history = replicated(...adds, ...read(3, [5]), ...read(1, [5, 6, 7]), ...read(2, [5, 6]))
     const [anomaly] = found(set(history, unlimited))
@@ -72,7 +72,7 @@ describe('a set is a violation when', () => {
     )
   })
 
-  test('final reads that overlap differ, where no nodes are named', () => {
+  test('concurrent final reads differ in a history without node names', () => {
     const reads = ['0 invoke read', '1 invoke read', '0 ok read [1]', '1 ok read []']
     const [anomaly] = found(judge(...add(0, 1), ...reads))
     expect(anomaly).toMatchObject({ type: 'divergence', ops: [0, 3], elements: [1] })
@@ -80,18 +80,18 @@ describe('a set is a violation when', () => {
     expect(judge(...add(0, 1), ...read(1, []), ...read(0, [1])).valid).toBe(true)
   })
 
-  test('an element shows and then never again', () => {
+  test('an acknowledged element is read once and then disappears', () => {
     const verdict = judge(...add(0, 1), ...read(1, [1]), ...read(1, []))
     expect(found(verdict)).toMatchObject([{ type: 'lost', ops: [0, 4] }])
   })
 
-  test('an element is there that nobody added', () => {
+  test('a read returns an element that was never added', () => {
     const [anomaly] = found(judge(...add(0, 1), ...read(1, [1, 9])))
     expect(anomaly).toMatchObject({ type: 'unexpected', ops: [2], elements: [9] })
     expect(anomaly?.summary).toContain('but nobody ever added it')
   })
 
-  test('an element is there although its add certainly did not happen', () => {
+  test('a read returns an element whose add failed', () => {
     const text = ['0 invoke add 1', '0 fail add 1 !refused', ...add(1, 2), ...read(1, [1, 2])]
     const [anomaly] = found(judge(...text))
     expect(anomaly).toMatchObject({ type: 'unexpected', ops: [0, 4] })
@@ -103,20 +103,20 @@ describe('a set is a violation when', () => {
     expect(anomaly).toMatchObject({ type: 'unexpected', ops: [0, 2] })
   })
 
-  test('a read holds an element twice', () => {
+  test('a read contains an element twice', () => {
     expect(found(judge(...add(0, 1), ...read(1, [1, 1])))).toMatchObject([
       { type: 'duplicated', ops: [2], elements: [1] },
     ])
   })
 
-  test('it promised linearizability and an element seen once is missing later', () => {
+  test('it must be linearizable, and a read lacks an element that an earlier read returned', () => {
     const text = ['0 invoke add 1', ...read(1, [1]), ...read(2, []), '0 ok add 1', ...read(1, [1])]
     const [anomaly] = found(strict(lines(...text), unlimited))
     expect(anomaly).toMatchObject({ type: 'stale-read', ops: [0, 1, 3] })
     expect(set(lines(...text), unlimited).valid).toBe(true)
   })
 
-  test('it promised linearizability and an element of unknown outcome shows only once', () => {
+  test('it must be linearizable, and an indeterminate add appears and then disappears', () => {
     const text = ['0 invoke add 1', '0 info add 1 !timeout', ...read(1, [1]), ...read(2, [])]
     const verdict = strict(lines(...text), unlimited)
     expect(found(verdict)).toMatchObject([{ type: 'lost', ops: [0, 2, 4] }])
@@ -143,7 +143,7 @@ describe('a set is unknown when', () => {
     })
   })
 
-  test('the system did not serve again, so that the last read may have been late', () => {
+  test('the system did not recover, so the last read may just be stale', () => {
     const operations = [...add(0, 1), ...read(0, []), ...add(0, 2)]
     const unrecovered = { kind: 'unrecovered', afterMs: 60_000, reason: 'n1 is not ready' }
     const observed = { process: 'nemesis', type: 'info', f: 'observe', value: unrecovered } as const
@@ -156,7 +156,7 @@ describe('a set is unknown when', () => {
     expect(strict(history, unlimited)).toMatchObject({ valid: false })
   })
 
-  test('a run did not read one of its nodes in the end', () => {
+  test('a run has no final read of one of its nodes', () => {
     const phase = { kind: 'phase', phase: 'final' } as const
     const final = { process: 'nemesis', type: 'info', f: 'observe', value: phase } as const
     const played = (...reads: readonly string[]): History =>
@@ -172,7 +172,7 @@ describe('a set is unknown when', () => {
     })
   })
 
-  test('it holds operations of something else', () => {
+  test('the history has operations other than add and read', () => {
     expect(judge('0 invoke write 1')).toMatchObject({
       valid: 'unknown',
       reason: 'set cannot read this history: operation 0: f "write": expected add or read',
@@ -190,7 +190,7 @@ test('visibility is the time from the acknowledgement to the first read that sho
   expect(set(History.from(events), unlimited).stats).toMatchObject({ 'visibleMs.p50': 4.5 })
 })
 
-/** A right set on random interleavings, and the same with elements taken out of one answer. */
+/** Simulates a correct set under an interleaving of threads, and ends with a final read. */
 const play = (steps: readonly (readonly [thread: number, late: boolean])[]): EventInput[] => {
   const events: EventInput[] = []
   const elements = new Set<number>()
@@ -217,7 +217,7 @@ const play = (steps: readonly (readonly [thread: number, late: boolean])[]): Eve
 const steps = fc.array(fc.tuple(fc.nat(3), fc.boolean()), { minLength: 1, maxLength: 40 })
 
 describe('on random histories', () => {
-  test('a right set is never a violation, strict or not', () => {
+  test('a correct set passes both the eventual and the linearizable check', () => {
     fc.assert(
       fc.property(steps, (some) => {
         const history = History.from(play(some))
@@ -228,7 +228,7 @@ describe('on random histories', () => {
     )
   })
 
-  test('an element taken out of the final read is lost exactly when it was acknowledged', () => {
+  test('an element removed from the final read is lost exactly when it was acknowledged', () => {
     fc.assert(
       fc.property(steps, fc.nat(), (some, pick) => {
         const events = play(some)
@@ -253,7 +253,7 @@ describe('on random histories', () => {
   })
 })
 
-test('a million elements are judged', () => {
+test('finds the thousand lost elements among a million', () => {
   const n = 1_000_000
   const events: EventInput[] = []
   for (let i = 0; i < n; i++) {
@@ -271,10 +271,10 @@ test('a million elements are judged', () => {
   expect(anomaly?.elements?.length).toBe(1000)
 })
 
-describe('what a set begins with', () => {
+describe('initial elements', () => {
   const text = [...read(0, [1]), ...add(0, 2), ...read(0, [1, 2])]
 
-  test('is there from the first event on, for every key or for one', () => {
+  test('are present from the first event, for all keys or for one key', () => {
     const begun = setWith({ beginning: { initial: [1] } })
     expect(judge(...text).valid).toBe(false)
     expect(begun(lines(...text), unlimited)).toMatchObject({ valid: true, stats: { stable: 2 } })
@@ -290,7 +290,7 @@ describe('what a set begins with', () => {
     expect(setWith({ beginning: { initials: { y: [1] } } })(keyed, unlimited).valid).toBe(false)
   })
 
-  test('is judged as if it had been added before', () => {
+  test('are checked as if they had been added before the history began', () => {
     const histories = interleavings({
       call: fc.oneof(
         fc.constant({ f: 'read', value: null }),

@@ -1,15 +1,12 @@
-/**
- * Describes each type of anomaly of a queue in one sentence, with the fewest operations that prove it for one
- * element.
- */
+/** Formats queue anomalies. Each type gets one sentence and a minimal proof for one example element. */
 import type { Anomaly } from '../../core/checker.ts'
 import { show } from '../../core/model.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
 import type { QueueFlow } from './flow.ts'
 
 /**
- * Acknowledged copies that were never dequeued, more of them than dequeues of unknown outcome (`takers`) can
- * have taken. Copies of an element cannot be told apart, so the proof names all of them.
+ * Reports acknowledged enqueues that were never dequeued, when there are more of them than indeterminate dequeues (`takers`)
+ * can explain. Copies of an element are indistinguishable, so the proof lists all of its enqueues.
  */
 export const formatLost = (
   flow: QueueFlow,
@@ -80,8 +77,8 @@ export const formatDuplicated = (flow: QueueFlow): Anomaly | undefined => {
 }
 
 /**
- * The fewest dequeues that outnumber the enqueues before them, and these enqueues: of one drain, or the first
- * ones.
+ * The proof of a duplicate: dequeues that outnumber the enqueues before them, and those enqueues. It uses a single drain if
+ * that is enough, and otherwise the earliest dequeues.
  */
 const findSurplus = (
   puts: readonly number[],

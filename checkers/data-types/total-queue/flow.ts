@@ -30,7 +30,7 @@ export class QueueFlow {
   readonly failed = new Set<number>()
   attempted = 0
   acknowledged = 0
-  /** How many elements dequeues and drains of unknown outcome may have taken. */
+  /** How many elements indeterminate dequeues and drains may have removed. */
   takers = 0
   /** The dequeue or drain invoked last that found the queue empty, or NONE. */
   emptyStart = NONE
@@ -68,8 +68,8 @@ export class QueueFlow {
   }
 
   /**
-   * Everything acknowledged before this position had left the queue: it was found empty, and no dequeue invoked later
-   * returned anything. 0 if that was never so.
+   * The invocation of the last operation that found the queue empty. Every element acknowledged before it must have left the
+   * queue. Returns 0 if the queue was never found empty, or if a later dequeue or peek returned an element.
    */
   emptyFrom(): number {
     return this.emptyStart === NONE || this.lastGiving > this.emptyEnd ? 0 : this.emptyStart
@@ -110,7 +110,7 @@ export class QueueFlow {
     })
   }
 
-  /** Elements that were dequeued more often than they had been enqueued by then, and at least once. */
+  /** Elements that were enqueued, and at some point had been dequeued more often than enqueued. */
   duplicated(): readonly number[] {
     return indicesWhere(this.values.size, (element) => {
       if (this.puts.count(element) === 0 || this.outs.count(element) < 2) return false
@@ -120,7 +120,7 @@ export class QueueFlow {
     })
   }
 
-  /** How many copies were dequeued whose enqueue has an unknown outcome. */
+  /** The number of dequeued copies whose enqueue was indeterminate. */
   recovered(): number {
     let copies = 0
     for (let element = 0; element < this.values.size; element++) {
@@ -197,7 +197,7 @@ class PositionsByElement {
     this.positions[this.size++] = position
   }
 
-  /** To be called after the last `add`. @param elements how many there are */
+  /** Builds the index; call it after the last `add`. @param elements the number of distinct elements */
   group(elements: number): void {
     this.groups = bucketSort(this.elements.subarray(0, this.size), elements)
   }
@@ -221,8 +221,11 @@ class PositionsByElement {
 }
 
 /**
- * How many enqueues can have been dequeued, each once and after its invocation. The enqueue invoked last has the fewest
- * dequeues to choose from, so it chooses first.
+ * The size of a maximum matching of enqueues to dequeues, where a dequeue must complete after its enqueue was invoked. Both
+ * lists are ascending positions.
+ *
+ * It matches greedily from the end, because the last enqueue has the fewest dequeues to choose from. For example, with
+ * enqueues at 1 and 6 and dequeues at 3 and 4, only the first enqueue is matched. O(puts).
  */
 const countMatched = (puts: readonly number[], outs: readonly number[]): number => {
   let left = outs.length

@@ -1,17 +1,17 @@
 /**
- * Whether everything that was enqueued is dequeued: `enqueue` of an element, `dequeue` that completes with one,
- * `drain` with a list of all that were left. Order is not checked.
+ * Checks that every enqueued element is dequeued, in any order. `enqueue` adds an element, `dequeue` returns one, and
+ * `drain` returns a list of all remaining elements.
  *
- * - `lost`: acknowledged elements were never dequeued. This is certain only if the queue was found empty
- *   afterwards and more elements are missing than dequeues of unknown outcome can have taken.
- * - `unexpected`: an element was dequeued although no enqueue that did not fail had begun.
- * - `duplicated`: an element was dequeued more often than it was enqueued; a violation only with
- *   `exactly-once`.
- * - `recovered` is no anomaly: the enqueue of a dequeued element has an unknown outcome.
+ * - `lost`: acknowledged elements were never dequeued. This is certain only if the queue was found empty afterwards, and
+ *   more elements are missing than indeterminate dequeues can have removed.
+ * - `unexpected`: an element was dequeued before any enqueue of it that did not fail had begun.
+ * - `duplicated`: an element was dequeued more often than it was enqueued. This is a violation only with `exactly-once`.
+ * - `recovered` is not an anomaly: an indeterminate enqueue took effect.
  *
- * Jepsen's `total-queue` counts every missing element as lost; `drained: 'assumed'` with `indeterminate:
- * 'takes-nothing'` does the same. It also counts failed enqueues as attempts. A dequeue found the queue empty
- * if it completed ok with nil, or failed with the error `empty` or without an error. O(n).
+ * A dequeue found the queue empty if it completed ok with nil, or failed with the error `empty` or without an error.
+ *
+ * Jepsen's `total-queue` counts failed enqueues as attempts, and every missing element as lost. For the latter, use
+ * `drained: 'assumed'` with `indeterminate: 'takes-nothing'`. O(n).
  */
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import { NONE } from '../../core/history/history.ts'

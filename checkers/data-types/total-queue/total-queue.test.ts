@@ -22,7 +22,7 @@ const drain = (elements: readonly number[]): string[] => [
 describe("Jepsen's total-queue-test", () => {
   const asJepsen = totalQueueWith({ drained: 'assumed', indeterminate: 'takes-nothing' })
 
-  test('empty: valid there, and here nothing was judged', () => {
+  test('empty: Jepsen says valid, and schism says unknown', () => {
     expect(judge()).toMatchObject({ valid: 'unknown', code: 'vacuous' })
   })
 
@@ -69,8 +69,8 @@ describe("Jepsen's total-queue-test", () => {
   })
 })
 
-describe('a queue is a violation when', () => {
-  test('an acknowledged element never came out and the queue was empty: it is lost', () => {
+describe('a queue is invalid when', () => {
+  test('an acknowledged element is never dequeued and the queue is found empty: it is lost', () => {
     const [anomaly] = found(judge(...enqueue(1), ...enqueue(2), ...drain([1])))
     expect(anomaly).toEqual({
       type: 'lost',
@@ -82,7 +82,7 @@ describe('a queue is a violation when', () => {
     })
   })
 
-  test('more elements are missing than dequeues of unknown outcome can have taken', () => {
+  test('more elements are missing than indeterminate dequeues can have removed', () => {
     const text = ['2 invoke dequeue', '2 info dequeue !timeout', ...enqueue(1), ...enqueue(2)]
     const verdict = judge(...text, ...dequeue(null))
     expect(verdict).toMatchObject({ valid: false, stats: { lost: 1 } })
@@ -90,7 +90,7 @@ describe('a queue is a violation when', () => {
     expect(found(verdict)[0]?.summary).toContain('can have taken no more than 1 of them')
   })
 
-  test('an element whose enqueue failed came out', () => {
+  test('an element is dequeued although its enqueue failed', () => {
     const text = ['0 invoke enqueue 1', '0 fail enqueue 1 !refused', ...dequeue(1)]
     expect(found(judge(...text))).toMatchObject([
       {
@@ -101,7 +101,7 @@ describe('a queue is a violation when', () => {
     ])
   })
 
-  test('it promises exactly one delivery and delivers twice', () => {
+  test('it promises exactly-once delivery and delivers an element twice', () => {
     const history = lines(...enqueue(1), ...dequeue(1), ...drain([1]))
     expect(totalQueue(history, unlimited)).toMatchObject({ valid: true, stats: { duplicated: 1 } })
     expect(totalQueueWith({ delivery: 'exactly-once' })(history, unlimited)).toMatchObject({
@@ -151,7 +151,7 @@ describe('on random histories', () => {
     most: 20,
   })
 
-  test('every fate is that of the definition', () => {
+  test('the checker agrees with the oracle on lost, unexpected and duplicated elements', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const verdict = totalQueueWith({ delivery: 'exactly-once' })(history, unlimited)
@@ -167,7 +167,7 @@ describe('on random histories', () => {
     )
   })
 
-  test('every proof departs by itself; without its answers, or its only enqueue, it does not', () => {
+  test('every proof shows its anomaly on its own, and is minimal if it has at most one enqueue', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const check = totalQueueWith({ delivery: 'exactly-once' })
@@ -181,7 +181,7 @@ describe('on random histories', () => {
             ({ invoke: { f } }) => f === 'enqueue',
           )
           expect(departs(ops)).toBe(true)
-          // Copies of one element explain each other: a proof names all of them.
+          // Copies of an element are indistinguishable, so a proof lists all of them and may not be minimal.
           if (enqueues.length > 1) continue
           for (const op of ops) expect(departs(ops.filter((other) => other !== op))).toBe(false)
         }

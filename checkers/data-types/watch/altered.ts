@@ -1,6 +1,7 @@
 /**
- * Reports that differ from the write that caused them. A value that only one write had identifies that write, so the report
- * must have its revision and all its values. Deletes identify nothing, and one of an absent key is no change.
+ * Finds watch events that differ from the write that caused them. If only one write set a key to a value, that value
+ * identifies the write, so the event must have the write's revision and all its other values. Deletes are ignored: they
+ * identify no write, and deleting an absent key changes nothing.
  */
 import { type Attempt, type Events, nameOf, type WatchCall } from './events.ts'
 

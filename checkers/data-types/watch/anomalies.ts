@@ -1,4 +1,4 @@
-/** Describes each type of anomaly of watches in one sentence, with the fewest operations that prove it. */
+/** Formats watch anomalies. Each type gets one sentence and a minimal proof. */
 import type { Anomaly } from '../../core/checker.ts'
 import { type History, NONE } from '../../core/history/history.ts'
 import { makeAnomaly, pluralize } from '../../shared/format.ts'
@@ -17,7 +17,7 @@ export interface Phantom {
 export class WatchFormatter {
   constructor(private readonly history: History) {}
 
-  /** The first of each type. */
+  /** Returns one anomaly per type, with the first occurrence as its example. */
   formatMisplaced(found: readonly Misplaced[]): readonly Anomaly[] {
     return [...new Set(found.map(({ type }) => type))].map((type) => {
       const all = found.filter((one) => one.type === type)
@@ -78,7 +78,7 @@ export class WatchFormatter {
     return makeAnomaly(this.history, 'undelivered', text, [source.start, first.start, last.start])
   }
 
-  /** The first read that is older than a report that had arrived before it began. */
+  /** Reports the first read that returned an older revision than a watch had delivered before the read began. */
   formatUnreadable({ watches, reads }: Events): Anomaly | undefined {
     const reports = watches
       .map((call) => ({ call, newest: newestChange(call) }))

@@ -22,22 +22,22 @@ export interface WatchCall {
   readonly from: number
   /** The first revision of the whole watch. */
   readonly first: number
-  /** The last one that the call covers: that of a change or of a progress notice; less than `from` if there was none. */
+  /** The last revision that the call covers, by a change or a progress notice; less than `from` if it received neither. */
   readonly to: number
   /** Whether it continues the watch of the process's previous call. */
   readonly continues: boolean
   readonly notices: readonly Notice[]
-  /** Whether the system ended the watch, because it had discarded older changes. */
+  /** Whether the system cancelled the watch because the requested revisions were compacted. */
   readonly isCompacted: boolean
 }
 
-/** A transaction that an acknowledged write or a watch proves. */
+/** A transaction that is known to have committed, because it was acknowledged or a watch reported it. */
 export interface Source {
   readonly revision: number
   readonly changes: readonly Change[]
   /** Position of the invocation that proves it. */
   readonly start: number
-  /** Position of the acknowledgement of a write; NONE for a report. */
+  /** Position of the write's acknowledgement; NONE if the evidence is a watch. */
   readonly acked: number
 }
 
@@ -52,7 +52,7 @@ export interface Events {
 
 /** A write that did not fail, with the changes that it asked for. */
 export interface Attempt extends Pick<Source, 'start' | 'changes'> {
-  /** Undefined if no acknowledgement tells it. */
+  /** Undefined unless an acknowledgement reported it. */
   readonly revision: number | undefined
 }
 
@@ -112,7 +112,7 @@ const changesIn = (value: unknown): readonly Change[] => {
 const isList = (changes: unknown): changes is readonly Change[] =>
   Array.isArray(changes) && changes.every((change) => Array.isArray(change))
 
-/** @param begun the first revision of the process's previous call, for a call that continues it and does not say so */
+/** @param begun the first revision of the process's previous watch; the default for a call that continues that watch */
 const readWatch = (
   asked: unknown,
   told: unknown,

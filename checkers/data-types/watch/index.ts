@@ -1,20 +1,20 @@
 /**
- * Watches: streams that report every change of a set of keys, each with the revision of its transaction. The guarantees
- * are those that etcd names (etcd.io, learning/api_guarantees, Watch APIs):
- * - Ordered, unique, atomic: revisions only grow (`out-of-order`), no change is reported twice (`duplicated`), and one
- *   message has all changes of a transaction (`split-transaction`).
+ * Checks watches: streams that report every change to a set of keys, each with the revision of its transaction. The
+ * guarantees are etcd's (etcd.io, learning/api_guarantees, Watch APIs):
+ * - Ordered, unique, atomic: revisions only increase (`out-of-order`), no change is reported twice (`duplicated`), and all
+ *   changes of a transaction arrive in one message (`split-transaction`).
  * - Resumable: a watch from a revision reports nothing before it (`before-start`) and everything from there on.
- * - Reliable: no change between the first and the last revision is missing (`missing`). The log of changes is known only
- *   in part: from acknowledged writes and from the reports of other watches. Two watches that differ are proof enough.
- * - Bookmarkable: after the notice "all up to revision N" no change up to N follows (`after-progress`), and no notice names a
- *   revision before one that the watch has reported (`nonmonotonic-progress`).
+ * - Reliable: no change between the first and the last revision is missing (`missing`). The checker knows only the changes
+ *   that were acknowledged or that some watch reported. So two watches that disagree prove a violation.
+ * - Bookmarkable: no change up to revision N follows a progress notice for N (`after-progress`), and no notice is for a
+ *   lower revision than the watch has already reported (`nonmonotonic-progress`).
  *
- * Besides, every reported change was written by a client (`phantom`), at that revision and with the same other values (`altered`).
- * A linearizable read that begins after a report is
- * at least as recent (`unreadable`). A watch that stays silent is a violation (`undelivered`) if it is open for `graceMs`
- * after a write was acknowledged and all faults were healed.
+ * It also checks that:
+ * - every reported change was written by a client (`phantom`), at that revision and with the same other values (`altered`);
+ * - a linearizable read that begins after a report is at least as recent as the report (`unreadable`);
+ * - an open watch reports a write within `graceMs` after it was acknowledged and all faults were healed (`undelivered`).
  *
- * Every call of a watch is checked by itself, with the range of revisions that it covers. O(reported changes · log writes).
+ * Each call of a watch is checked separately, over the revisions that it covers. O(reported changes · log writes).
  */
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
@@ -86,7 +86,7 @@ const findPhantoms = ({ watches, attempts }: Events): readonly Phantom[] =>
       .map((change) => ({ call, change })),
   )
 
-/** Why the history does not show whether watches reported the last writes. */
+/** Returns a reason for an unknown verdict if no watch reached the last acknowledged write. */
 const explainEnd = ({ watches, writes }: Events): string | undefined => {
   const last = writes.reduce((most, { revision }) => Math.max(most, revision), 0)
   return last === 0 || watches.some(({ from, to }) => from <= last && to >= last)

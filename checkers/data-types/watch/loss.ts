@@ -9,7 +9,7 @@ export interface Missing {
   readonly call: WatchCall
 }
 
-/** Changes between the first and the last revision of a call that it lacks. O(reported changes · log transactions). */
+/** Finds known changes that a call did not report, although it covers their revisions. O(reported changes · log transactions). */
 export const findMissing = ({ watches, writes }: Events, meter: Meter): readonly Missing[] => {
   const sources = [...writes, ...watches.flatMap(reportedBy)].sort(
     (a, b) => a.revision - b.revision || a.start - b.start,
@@ -40,7 +40,7 @@ const reportedBy = ({ notices, start }: WatchCall): readonly Source[] =>
     changes === undefined ? [] : [{ revision, changes, start, acked: NONE }],
   )
 
-/** The first place of a source with at least this revision. */
+/** The index of the first source with at least this revision. */
 const firstFrom = (sources: readonly Source[], revision: number): number => {
   let [low, high] = [0, sources.length]
   while (low < high) {
@@ -60,8 +60,9 @@ export interface Undelivered {
 }
 
 /**
- * Writes that a watch does not report, although it is open for `graceMs` after the acknowledgement and after the last
- * fault. @param quiet position of the last fault event, or -1
+ * Finds writes that a watch did not report, although it stayed open for `graceMs` after both the acknowledgement and the
+ * last fault.
+ * @param quiet position of the last fault event, or -1
  */
 export const findUndelivered = (
   history: History,

@@ -1,4 +1,7 @@
-/** What one call of a watch proves by itself: reports out of order, twice or too early, and wrong progress notices. */
+/**
+ * Finds anomalies within one call of a watch: events that are out of order, duplicated or too early, and wrong progress
+ * notices.
+ */
 import type { Meter } from '../../shared/limits.ts'
 import { nameOf, type WatchCall } from './events.ts'
 
@@ -10,12 +13,12 @@ export type OrderAnomaly =
   | 'after-progress'
   | 'nonmonotonic-progress'
 
-/** A report that must not be where it is. */
+/** An event or a progress notice that violates the order of the stream. */
 export interface Misplaced {
   readonly type: OrderAnomaly
   readonly call: WatchCall
   readonly revision: number
-  /** The revision that makes it wrong: that of an earlier report or notice, or the first one of the call. */
+  /** The conflicting revision: that of an earlier event or notice, or the first revision of the call. */
   readonly other: number
 }
 
@@ -24,7 +27,7 @@ export const findMisplaced = (call: WatchCall, meter: Meter): readonly Misplaced
   const reported = new Map<number, Set<string>>()
   let newest = Number.NEGATIVE_INFINITY
   let progress = Number.NEGATIVE_INFINITY
-  // What earlier calls reached. Until a watch has reported something, its server may be behind the requested revision.
+  // The revision that earlier calls reached. Until a watch reports something, its server may be behind the requested revision.
   const earlier = call.from > call.first ? call.from - 1 : Number.NEGATIVE_INFINITY
   for (const { revision, changes } of call.notices) {
     meter.step()

@@ -35,7 +35,7 @@ const open = (process: number, from: number, ...notices: readonly Notice[]): Op 
   value: { from, forMs: 500 },
   result: { from, forMs: 500, notices },
 })
-/** Continues a watch from revision 1 on, which has covered all revisions before `from`. */
+/** Continues a watch that started at revision 1 and has covered all revisions before `from`. */
 const go = (process: number, from: number, ...notices: readonly Notice[]): Op => ({
   process,
   f: 'watch',
@@ -66,7 +66,7 @@ const log: readonly Notice[] = [
 ]
 
 describe('a watch', () => {
-  test('is right when it reports every transaction once and in order, from its start on', () => {
+  test('is valid when it reports every transaction once and in order, from its start revision', () => {
     expect(judge({ promise: 'linearizable' }, ...writes, open(0, 1, ...log), read(4))).toEqual({
       valid: true,
       stats: { writes: 3, watches: 1, reported: 3 },
@@ -74,7 +74,7 @@ describe('a watch', () => {
     expect(typesOf(...writes, open(0, 3, log[1]!, [3]), go(0, 4, log[2]!, [9]))).toEqual([])
   })
 
-  test('may tell of a write whose outcome is unknown, not of one that failed', () => {
+  test('may report an indeterminate write, but not a failed one', () => {
     const history = (type: 'info' | 'fail'): History =>
       History.from<EventInput>([
         { process: 0, type: 'invoke', f: 'write', value: { changes: [a1] } },
@@ -103,7 +103,7 @@ describe('a watch', () => {
     expect(found(verdict)).toMatchObject([{ type }])
   })
 
-  test('may repeat a progress notice, but must not go back with one', () => {
+  test('may repeat a progress notice, but its progress must not go back', () => {
     const back = ['nonmonotonic-progress']
     expect(typesOf(...writes, open(0, 1, ...log, [4], [4]), go(0, 5, [4]))).toEqual([])
     expect(typesOf(...writes, open(0, 1, ...log), open(1, 90, [4]))).toEqual([])
@@ -118,7 +118,7 @@ describe('a watch', () => {
     expect(judge({}, ...writes, open(0, 1, log[0]!), open(1, 40_000)).valid).toBe('unknown')
   })
 
-  test('is unknown where no watch has reached the last write, and where none reported anything', () => {
+  test('is unknown if no watch reached the last write, or none reported anything', () => {
     expect(judge({}, ...writes, open(0, 1, log[0]!))).toMatchObject({
       reason: 'no watch reached the last acknowledged write (revision 4)',
     })
@@ -177,7 +177,7 @@ describe('known bugs of real systems', () => {
     expect(found(verdict)).toMatchObject([{ type: 'missing', ops: [6, 10] }])
   })
 
-  test('a change follows the notice that all up to it were reported (etcd-io/etcd#15220)', () => {
+  test('a change arrives after a progress notice that covers its revision (etcd-io/etcd#15220)', () => {
     expect(typesOf(...writes, open(0, 2, [4], ...log))).toEqual(['after-progress'])
   })
 
@@ -197,7 +197,7 @@ describe('known bugs of real systems', () => {
   })
 })
 
-test('a history of something else, and one beyond the limits, is unknown', () => {
+test('the verdict is unknown for other operations, for malformed values, and when time runs out', () => {
   const other = [{ process: 0, type: 'invoke', f: 'add', value: 1 }] as const
   expect(watchWith({})(History.from(other), unlimited)).toMatchObject({ valid: 'unknown' })
   for (const value of [
@@ -235,7 +235,7 @@ const drawn = fc.record({
       first: fc.integer({ min: 1, max: 4 }),
       to: fc.integer({ min: 0, max: 5 }),
       continues: fc.boolean(),
-      /** Wrong notices, each inserted at some place; without changes, it is a progress notice. */
+      /** Wrong notices, each inserted at some index. A notice without changes is a progress notice. */
       wrong: fc.array(fc.tuple(fc.nat(4), fc.nat(5), fc.option(someChanges, { nil: undefined })), {
         maxLength: 2,
       }),
@@ -289,7 +289,7 @@ const historyOf = ({
 describe('on random histories', () => {
   const check = watchWith({ promise: 'linearizable', graceMs: 0 })
 
-  test('exactly the definition is judged, and every proof is minimal', () => {
+  test('the checker agrees with the oracle, and every proof is minimal', () => {
     fc.assert(
       fc.property(drawn.map(historyOf), (history) => {
         const anomalies = found(check(history, unlimited))

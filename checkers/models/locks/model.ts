@@ -1,10 +1,9 @@
 /**
- * Locks as sequential models. An acquire must get a larger fencing token than all before it, so that a store
- * can refuse former holders (Kleppmann, "How to do distributed locking", 2016). The holder of a reentrant lock
- * may acquire it again with the same token, and must release it as often.
+ * Sequential models of locks. Each acquire must get a larger fencing token than all earlier acquires, so that a store can
+ * reject former holders (Kleppmann, "How to do distributed locking", 2016). The holder of a reentrant lock may acquire it
+ * again with the same token, and must release it once per acquire.
  *
- * A lease may end at any time after it has expired. Its former holder may still release the lock, which has no
- * effect.
+ * A holder may lose the lock at any time after its lease expires. It may still call release afterwards, which has no effect.
  */
 import { type Model, NotInModel, type Recorded, type Settings } from '../../core/model.ts'
 import { type Exact, parseExactNumber } from '../../shared/exact-numbers.ts'
@@ -15,11 +14,11 @@ export interface LockState {
   /** How often the holder has acquired the lock without releasing it. */
   readonly depth: number
   readonly token: Exact | undefined
-  /** The largest token that was given to anybody. */
+  /** The largest token issued so far. */
   readonly largest: Exact
   /** When the lease of the holder expires, ns. */
   readonly until: number
-  /** The end of the latest lease that was used up, ns: nothing takes effect before it any more. */
+  /** The latest expiry of a lease whose lock was taken over, ns. No further operation can take effect before this time. */
   readonly now: number
   /** Owners whose leases may have ended before they released the lock. */
   readonly lapsed: readonly Owner[]
@@ -63,8 +62,9 @@ export const lockModel = ({ reentrant, ...named }: LockKind) => {
       },
       pure: () => false,
       partition: (_op, key) => key,
-      // Without the operations of one owner the lock is free more often, and tokens still grow. But the initial holder
-      // would keep it, and an operation of unknown outcome may belong to another owner.
+      // Dropping all of one owner's operations keeps an order legal: the lock is free more often, and tokens still grow. There
+      // are two exceptions: the initial holder would never release, and an operation of unknown outcome may belong to another
+      // owner.
       group: ({ owner, answered }) =>
         answered < Number.POSITIVE_INFINITY && owner !== init.holder ? owner : undefined,
     }

@@ -1,9 +1,9 @@
 /**
- * Reads the operations of locks in every form that histories use: owner, fencing token and lease.
+ * Parses the owner, fencing token and lease of a lock operation, in all supported history formats.
  *
- * The token is the value of the completed acquire, or its field `token` or `fence`, where 0 is none
- * (Hazelcast's locks, as Jepsen records them). A token that is no number has no order. A lock belongs to the
- * `client` that the history names, else to the process. `ttlMs` is the length of a lease.
+ * The token is the result of the acquire, or the result's `token` or `fence` field. A `fence` of 0 means no token
+ * (Hazelcast's locks, as Jepsen records them). Non-numeric tokens are unordered. The owner is the `client` field if there is
+ * one, and otherwise the process. `ttlMs` is the length of the lease.
  */
 import { NotInModel, primitive, type Recorded } from '../../core/model.ts'
 import { type Exact, parseExactNumber } from '../../shared/exact-numbers.ts'
@@ -25,12 +25,12 @@ export type LockOp = {
   | { readonly f: 'release' }
 )
 
-/** Undefined if it did not happen. @throws NotInModel */
+/** Returns undefined if the operation did not take effect. @throws NotInModel */
 export const readLockOperation = (recorded: Recorded): LockOp | undefined => {
   const { f, outcome, value, result } = recorded
   if (f !== 'acquire' && f !== 'release')
     throw new NotInModel(`f ${JSON.stringify(f)}: expected acquire or release`)
-  // An answer of false is a refusal.
+  // A result of false means that the request was refused.
   if (outcome === 'fail' || result === false) return undefined
   const { from = 0, to = 0 } = recorded
   const owner = readOwner(recorded)
@@ -49,11 +49,11 @@ export const readLockOperation = (recorded: Recorded): LockOp | undefined => {
 export const readOwner = ({ process, value, result }: Recorded): Owner =>
   readName(result) ?? readName(value) ?? process
 
-/** The name of a client is known from answers only, so a process without one may belong to any client. */
+/** Client names may appear only in responses, so an owner known only by process number may be any named client. */
 export const mayBeSameOwner = (one: Owner, other: Owner): boolean =>
   one === other || typeof one !== typeof other
 
-/** The token of an acquire, unless the result only repeats the value of the invocation. */
+/** Returns the token of an acquire, unless the result just echoes the invocation's value. */
 const readToken = (value: unknown, result: unknown): Exact | string | undefined => {
   const given = findToken(result)
   if (given === undefined || primitive(given) === primitive(findToken(value))) return undefined
@@ -61,7 +61,7 @@ const readToken = (value: unknown, result: unknown): Exact | string | undefined 
 }
 
 const findToken = (value: unknown): unknown => {
-  // An answer without a digit, such as OK, is no token.
+  // A string without digits, such as "OK", is not a token.
   if (typeof value === 'number' || (typeof value === 'string' && /\d/.test(value))) return value
   const { token, fence } = fieldsOf(value)
   return token ?? (parseExactNumber(fence) === 0 ? undefined : (fence ?? undefined))

@@ -1,7 +1,12 @@
 /**
- * Immutable maps from small numbers to numbers in which equal contents are the same object, so that large states
- * are compared by one number. A map is a binary trie over the bits of its keys, and every node is created once
- * (Pugh and Teitelbaum, POPL 1989). An update takes O(log size). The nodes live as long as their `CanonicalMaps`.
+ * Hash-consed immutable maps from small integers to integers. Maps with equal contents are the same object, so the search
+ * can compare large states by one id.
+ *
+ * A map is a binary trie over the bits of its keys. Its shape depends only on its contents, and every node is interned. For
+ * example, setting keys 1 and 2 in either order gives the same root node. Nodes live as long as their `CanonicalMaps`.
+ *
+ * Cost: an update visits at most one node per bit of the largest key.
+ * Source: Pugh and Teitelbaum (POPL 1989).
  */
 import { numberFor } from '../../core/maps.ts'
 import type { Primitive } from '../../core/model.ts'
@@ -30,7 +35,7 @@ interface Branch {
 
 export const empty: CanonicalMap = { id: 0, least: Number.POSITIVE_INFINITY }
 
-/** Two ids as one exact number; 2^26 nodes would not fit into memory. */
+/** Packs two ids into one safe integer. Ids stay below 2^26, because that many nodes would not fit in memory. */
 const pair = (high: number, low: number): number => high * 2 ** 26 + low
 
 export class CanonicalMaps {
@@ -40,10 +45,10 @@ export class CanonicalMaps {
   private readonly named: Primitive[] = []
   private made = 0
 
-  /** @param weight of a key: `least` of a map is the smallest one in it */
+  /** @param weight gives each key a weight; a map's `least` is the smallest weight among its keys */
   constructor(private readonly weight: (key: number) => number = () => 0) {}
 
-  /** The number of a primitive, the same each time. */
+  /** Interns a primitive: equal values always get the same number. */
   number(name: Primitive): number {
     const number = numberFor(this.numbers, name)
     if (number === this.named.length) this.named.push(name)
@@ -60,7 +65,7 @@ export class CanonicalMaps {
     return 'key' in at && at.key === key ? at.value : undefined
   }
 
-  /** The map with this entry, which replaces one of the same key. */
+  /** Returns a map with this entry added or replaced. */
   set(map: CanonicalMap, key: number, value: number, level = 0): CanonicalMap {
     if (map === empty) return this.leaf(key, value)
     if ('zero' in map)
@@ -98,7 +103,7 @@ export class CanonicalMaps {
     return leaf
   }
 
-  /** The node above two others. A lone leaf takes the place of its branch. */
+  /** Returns the interned parent of two nodes. A branch that would hold only one leaf collapses to that leaf. */
   private branch(zero: CanonicalMap, one: CanonicalMap): CanonicalMap {
     if (one === empty && !('zero' in zero)) return zero
     if (zero === empty && !('zero' in one)) return one

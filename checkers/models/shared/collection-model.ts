@@ -1,10 +1,9 @@
 /**
- * What queues, stacks and priority queues have in common: elements are inserted and removed one at a time, and
- * only the choice of the removed element differs.
+ * The shared model of queues, stacks and priority queues, which differ only in which element a removal takes.
  *
- * A completed removal without an element found nothing. A removal of unknown outcome removes whatever is next.
- * A failed removal did not happen: histories do not reliably tell whether it failed because the object was
- * empty. A peek returns what a removal would return, and changes nothing.
+ * A removal that completes without an element found the collection empty. A removal of unknown outcome takes whichever
+ * element is next. A failed removal is ignored, because histories do not reliably say whether it failed because the
+ * collection was empty. A peek returns what a removal would return, and changes nothing.
  */
 import {
   type Model,
@@ -20,13 +19,13 @@ import type { CollectionOp } from './collection-op.ts'
 import { reduceToRemovals } from './reduce-queue.ts'
 
 export interface Vocabulary {
-  /** Names in histories; the first of each is the usual one. */
+  /** Operation names accepted in histories. Error messages use the first of each list. */
   readonly insert: readonly [string, ...string[]]
   readonly remove: readonly [string, ...string[]]
-  /** In the past tense. */
+  /** Past-tense verbs for reports, such as "enqueued" and "dequeued". */
   readonly inserted: string
   readonly removed: string
-  /** The element as the model compares it. @throws NotInModel */
+  /** Converts a recorded value to the element that the model compares. @throws NotInModel */
   readonly element: (value: unknown) => Primitive
 }
 
@@ -37,7 +36,7 @@ export interface Kind<S>
   readonly empty: () => S
 }
 
-/** Returns the `configure` of a model; the setting `initial` lists elements in the order of their insertion. */
+/** Returns a model's `configure` function. The `initial` setting lists elements in insertion order. */
 export const createCollectionModel = <S>(kind: Kind<S>) => {
   const { name, summary, empty, step, stateKey, element } = kind
   const configure = (settings: Settings = {}): Model<S, CollectionOp> => {
@@ -58,7 +57,7 @@ export const createCollectionModel = <S>(kind: Kind<S>) => {
       opKey: (op) => ('value' in op ? op.f[0] + tag(op.value) : op.f),
       partition: (_op, key) => key,
       explains,
-      // An initial element would stay if all operations on its value were removed.
+      // Initial elements have no group: dropping their operations would leave them in the collection.
       group: (op) => ('value' in op && !initial.includes(op.value) ? op.value : undefined),
       describe: (op) => describeOperation(op, kind),
       ...(name === 'queue' ? { reduced: (part) => reduceToRemovals(part, initial) } : {}),
@@ -98,9 +97,8 @@ const readOperation = (recorded: Recorded, vocabulary: Vocabulary): CollectionOp
 }
 
 /**
- * All operations on one element form a group, and a legal order stays legal without a group. Within it the
- * insertion causes the removal and the peeks. A removal also makes way for other elements and for finding nothing. A removal
- * of unknown outcome needs no cause, as it may never happen.
+ * An insertion explains the removal and the peeks of its element. A removal may explain any later result, because it exposes
+ * the next element or empties the collection. A removal of unknown outcome needs no cause, because it may never take effect.
  */
 const explains = (cause: CollectionOp, effect: CollectionOp): boolean => {
   if (effect.f === 'insert' || effect.f === 'take') return false

@@ -4,7 +4,7 @@ import type { Primitive } from '../../core/model.ts'
 export type CollectionOp =
   | { readonly f: 'insert'; readonly value: Primitive }
   | { readonly f: 'remove'; readonly value: Primitive }
-  /** A look at the element that is next, which stays. */
+  /** Returns the next element without removing it. */
   | { readonly f: 'peek'; readonly value: Primitive }
   /** A removal, or a peek, that found nothing. */
   | { readonly f: 'empty'; readonly isPeek?: true }

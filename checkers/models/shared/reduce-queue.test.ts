@@ -11,14 +11,14 @@ import queue from '../queue.ts'
 interface Shape {
   readonly operations: number
   readonly threads: number
-  /** Of a hundred operations so many take an element, and so many never complete. */
+  /** Percentage of operations that are dequeues. `unknown` is the percentage that have an unknown outcome. */
   readonly removals: number
   readonly unknown?: number
-  /** Whether one dequeue answers with another element. */
+  /** Whether one dequeue returns the wrong element. */
   readonly wrong?: boolean
 }
 
-/** What some threads do at once to a queue that works right, with three elements again and again. */
+/** Simulates concurrent threads on a correct queue, using only the elements 1, 2 and 3. */
 const played = (seed: number, { operations, threads, removals, unknown = 0, wrong }: Shape) => {
   let random = seed * 7919 + 13
   const below = (most: number): number => {
@@ -60,13 +60,13 @@ const played = (seed: number, { operations, threads, removals, unknown = 0, wron
   return History.from(events)
 }
 
-/** Enough for a search that hardly ever goes back. */
+/** Limits that suffice only for a search that rarely backtracks. */
 const few = (): Limits => {
   let polls = 0
   return { exceeded: () => (++polls > 200 ? 'too long' : undefined) }
 }
 
-describe('a queue into which few elements go again and again', () => {
+describe('a queue history with a few repeated elements', () => {
   const seeds = Array.from({ length: 10 }, (_, seed) => seed)
   for (const operations of [60, 1000])
     test(`is accepted with ${operations} operations`, () => {
@@ -75,7 +75,7 @@ describe('a queue into which few elements go again and again', () => {
         expect(linearizable(queue)(history, few())).toMatchObject({ valid: true })
       }
     })
-  test('is refused with one wrong answer', () => {
+  test('is always decided, and usually rejected, when one dequeue returns the wrong element', () => {
     const refused = seeds.filter((seed) => {
       const history = played(seed, { operations: 200, threads: 8, removals: 40, wrong: true })
       const { valid } = linearizable(queue)(history, few())
@@ -84,7 +84,7 @@ describe('a queue into which few elements go again and again', () => {
     })
     expect(refused.length).toBeGreaterThan(5)
   })
-  test('is judged, and put in order, as the definition says', () => {
+  test('gets the same verdict from the checker, the witness search and brute force', () => {
     const seen = { true: 0, false: 0 }
     const shape = fc.record({
       operations: fc.integer({ min: 4, max: 8 }),

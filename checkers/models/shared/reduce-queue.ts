@@ -1,10 +1,15 @@
 /**
- * Searches for an order of the insertions of a queue in which elements repeat, without the contents of the queue.
- * An insertion determines its removal: of the removals of its value that can come next, the one that completes
- * first. The remaining removals are the state of the search (docs/algorithms.md has the proof).
+ * Reduces the linearizability search for a queue with repeated elements to a search over the order of insertions.
  *
- * With removals of unknown outcome, and with removals that found nothing, the choice may be wrong. Then an order
- * that is found is valid, but nothing follows if none is found.
+ * A queue returns elements in insertion order, so each insertion can be matched with its removal immediately: among the
+ * removals of that value that can come next, pick the first to complete. The search state is then the set of unmatched
+ * removals instead of the queue's contents, and a wrong insertion order fails at once.
+ *
+ * Example: enqueues of a and b overlap, and much later one process dequeues b and then a. Trying a first fails immediately,
+ * because the only removal that can come next returned b.
+ *
+ * With removals of unknown outcome or removals that found nothing, the greedy match may be wrong. Any order found is still
+ * valid, but finding none proves nothing. docs/algorithms.md has the proof.
  */
 import type { Model, Part, Primitive, Reduced } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
@@ -65,7 +70,7 @@ const createRemovalModel = (
   describe: ({ op }) => op.f,
 })
 
-/** All operations at the earliest moments that the proof allows. */
+/** Builds a full linearization from the order that the search found, placing each operation as early as possible. */
 const findLegalOrder = (
   { ops, start }: Part<CollectionOp>,
   initial: readonly Primitive[],
@@ -76,7 +81,7 @@ const findLegalOrder = (
   let matched = removals.none
   let lastIn = -1
   let lastOut = -1
-  // Between two removals that found nothing, insertions at a moment come before removals.
+  // Empty removals split the order into phases. Within a phase, insertions go before removals at the same moment.
   let turn = 0
   const comeOut = (op: number | undefined): void => {
     if (op === undefined) return

@@ -6,13 +6,13 @@ import type { CollectionOp } from './collection-op.ts'
 
 export interface Matched {
   readonly id: number
-  /** The first removal, by return, that has no element yet. */
+  /** The first unmatched removal, in completion order. */
   readonly first: number
-  /** Later removals that have one, ascending. */
+  /** Later removals that are already matched, ascending. */
   readonly others: readonly number[]
-  /** How many removals of unknown outcome have one. */
+  /** How many removals of unknown outcome are matched. */
   readonly taken: number
-  /** How many elements were inserted that nothing has to remove. */
+  /** How many elements were inserted after all completed removals had been matched. */
   readonly left: number
   /** When the last removal that found nothing took effect; insertions from now on come later. */
   readonly floor: number
@@ -22,17 +22,17 @@ export class Removals {
   readonly none: Matched
   /** Removals of unknown outcome, in the order of their invocations. */
   readonly takes: readonly number[]
-  /** The others, by return. */
+  /** The completed removals that returned an element, in completion order. */
   private readonly removes: readonly number[]
   private readonly place: ReadonlyMap<number, number>
-  /** By removal: those that may come next while it is the first one left. */
+  /** By removal: the removals that may come next while it is the first unmatched removal. */
   private readonly next: readonly (readonly number[])[]
-  /** By number of removals: the latest invocation among the first ones. */
+  /** `latest[n]` is the latest invocation among the first n removals. */
   private readonly latest: readonly number[]
   private readonly known = new Map<string, Matched>()
   private readonly names = new Map<Primitive, number>()
 
-  /** @param begun when the first element was inserted, if a removal found nothing after that; else NEVER */
+  /** @param begun when the first insertion began, if an empty removal completed after that; otherwise NEVER */
   constructor(
     private readonly part: Part<CollectionOp>,
     private readonly begun: number,
@@ -59,7 +59,7 @@ export class Removals {
     this.none = this.matched({ first: 0, others: [], taken: 0, left: 0, floor: -1 })
   }
 
-  /** Insertions of one kind are the same to every state. */
+  /** Returns a class key: insertions with equal keys have the same effect on every state. */
   kindOf(value: Primitive, end: number): string {
     const name = numberFor(this.names, value)
     return this.begun === NEVER ? `${name}` : `${name}<${end}`
@@ -70,7 +70,7 @@ export class Removals {
     return removal !== undefined && (removal < first || others.includes(removal))
   }
 
-  /** The removal of the next element to be inserted, if it needs one. */
+  /** Returns the removal that would take `value` if it were inserted next, if any. */
   nextOf(matched: Matched, value: Primitive): number | undefined {
     const own = this.own(matched, value)
     if (own !== undefined) return this.removes[own]
@@ -100,7 +100,7 @@ export class Removals {
     return this.matched({ ...matched, first: first + 1 + passed, others: others.slice(passed) })
   }
 
-  /** The removals of unknown outcome that must have emptied the queue. */
+  /** Returns the removals of unknown outcome that must take the leftover elements for the queue to be empty. */
   takesOfLeft({ taken, left }: Matched): readonly number[] {
     return this.takes.slice(taken, taken + left)
   }

@@ -42,7 +42,7 @@ describe('registers in columns', () => {
     )
   })
 
-  test('keep keys apart, and operations without a key too', () => {
+  test('give equal values different versions under different keys, or under no key', () => {
     const { key, installed, versions } = registers(
       lines('0 invoke write@x 1', '1 invoke write@y 1', '2 invoke write 1', '3 invoke write@x 1'),
       settings,
@@ -53,7 +53,7 @@ describe('registers in columns', () => {
     expect([...installed].map((version) => versions.key(version))).toEqual([0, 1, 2, 0])
   })
 
-  test('leave an indeterminate operation open', () => {
+  test('give an indeterminate operation no end', () => {
     const { end } = registers(
       lines('0 invoke write 1', '0 info write 1', '1 invoke write 2'),
       settings,
@@ -61,7 +61,7 @@ describe('registers in columns', () => {
     expect([...end]).toEqual([NEVER, NEVER])
   })
 
-  test('refuse what registers do not have', () => {
+  test('reject unsupported and malformed operations', () => {
     expect(() => registers(lines('0 invoke pop 1'), settings)).toThrow(
       new NotInModel('operation 0: f "pop": expected read, write, cas or delete'),
     )
@@ -73,13 +73,13 @@ describe('registers in columns', () => {
 })
 
 describe('versions', () => {
-  test('are one for equal values of a key and another one for everything else', () => {
+  test('are equal exactly when both key and value are equal', () => {
     const value = fc.oneof(
       fc.integer({ min: -3, max: 3 }),
       fc.constantFrom(null, 'a', '1', 1.5, 2 ** 40, true, -0),
       fc.array(fc.nat(1), { maxLength: 2 }),
     )
-    // None, one that a table is made for, and one that is too wide for a table.
+    // An empty range, one narrow enough for the direct table, and one too wide for it.
     const span = fc.constantFrom(
       { least: Number.POSITIVE_INFINITY, greatest: Number.NEGATIVE_INFINITY },
       { least: -1, greatest: 1 },

@@ -1,9 +1,9 @@
 /**
- * A history of registers in columns: what each operation observed and what it installed, as versions. A version is
- * a value of one key. A million operations as objects would cost more than judging them.
+ * A history of registers in columns: what each operation observed and what it installed, as versions. A version is a value
+ * of one key. Allocating an object for each of a million operations would take longer than checking them.
  *
- * The columns hold what the model `cas-register` reads. A compare-and-set that failed and told what it saw is a
- * read, and a delete is a write of null. Operations that did not happen, and reads without an answer, are left out.
+ * The columns hold what the model `cas-register` reads. A failed compare-and-set that returned the current value is a read,
+ * and a delete is a write of null. Operations that did not happen, and reads without an answer, are left out.
  */
 
 import {
@@ -22,7 +22,7 @@ import { describeDeleteArgument, requireAcknowledgements } from '../../core/resu
 import { NEVER } from '../part.ts'
 import { Versions } from './versions.ts'
 
-/** The operations that count, numbered in the order of their invocations; one entry each a column. */
+/** The relevant operations, numbered in invocation order. Each column has one entry per operation. */
 export class Registers {
   private keys: Int32Array | undefined
   private processes: Int32Array | undefined
@@ -32,19 +32,19 @@ export class Registers {
     readonly size: number,
     /** Position of the invocation in the history. */
     readonly start: Int32Array,
-    /** Position of the completion, or NEVER: it may take effect at any time after its invocation, or not. */
+    /** Position of the completion, or NEVER if the operation is indeterminate. */
     readonly end: Int32Array,
-    /** The version that was there when it took effect, or NONE where it does not tell. */
+    /** The version that the operation saw, or NONE if its result does not show it. */
     readonly observed: Int32Array,
-    /** The version that it left behind, or NONE where it changes nothing. */
+    /** The version that the operation wrote, or NONE. */
     readonly installed: Int32Array,
-    /** Failed compare-and-sets that did not tell what they saw: operation → the version it was not. */
+    /** Failed compare-and-sets that did not return the current value: operation → the version that it expected. */
     readonly differs: ReadonlyMap<number, number>,
     /** The first versions are the initial ones of the keys: key k starts with version k. */
     readonly versions: Versions,
   ) {}
 
-  /** Number of the key; keys are numbered as in `history.keys`, and no key comes after all of them. */
+  /** Each operation's key, as an index into `history.keys`; `keys.length` if it has none. */
   get key(): Int32Array {
     this.keys ??= this.start.map((position) => keyAt(this.history, position))
     return this.keys
@@ -56,21 +56,21 @@ export class Registers {
   }
 }
 
-/** The number of the key of the event at a position; no key comes after all the others. */
+/** The key number of the event at a position; `keys.length` if it has no key. */
 export const keyAt = ({ columns: { key }, keys }: History, position: number): number =>
   key[position] === NONE ? keys.length : key[position]!
 
 /** The key's name, or undefined for operations without one. */
 export const keyName = ({ history }: Registers, key: number): Key | undefined => history.keys[key]
 
-/** O(n). @throws NotInModel for an operation that registers do not have */
+/** O(n). @throws NotInModel for an operation that registers do not support */
 export const registers = (history: History, settings: RegisterSettings): Registers => {
   const { length, columns } = history
   const { type, partner, process, value } = columns
   const kinds = Uint8Array.from(history.fs, (f) => ownValue(kindOf, f) ?? OTHER)
   const versions = initialVersions(history, settings)
   requireAcknowledgements(history, ['write', 'delete', 'cas'])
-  // The loop below is the hot one: columns in local names, one object at the end.
+  // Hot loop: keep the columns in local variables, and build the object only at the end.
   const start = new Int32Array(length)
   const end = new Int32Array(length)
   const observed = new Int32Array(length)
@@ -102,7 +102,7 @@ export const registers = (history: History, settings: RegisterSettings): Registe
       } else {
         saw = versions.element(key, value, position, 0)
         left = versions.element(key, value, position, 1)
-        // Nobody knows whether it happened, and it changes nothing if it did.
+        // An indeterminate compare-and-set from a value to itself changes nothing either way.
         if (outcome === INFO && saw === left) continue
       }
     }

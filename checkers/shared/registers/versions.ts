@@ -1,6 +1,6 @@
 /**
- * Numbers the values of every key. Whole numbers that lie close together have a plain table, other values an
- * open-addressing table on typed arrays, because a `Map` keyed by pairs costs ten times as much.
+ * Interns (key, value) pairs as version numbers. Integers in a narrow range are looked up in a direct table, and other
+ * values in an open-addressing hash table on typed arrays. A `Map` keyed by pairs costs ten times as much.
  */
 import { doubled } from '../../core/history/typed-arrays.ts'
 import {
@@ -13,30 +13,30 @@ import {
 } from '../../core/history/values.ts'
 import { type Primitive, primitive } from '../../core/model.ts'
 
-/** Kinds of value in `kinds`: the number itself, or an index into `others`. */
+/** How to read a version's code: as the integer itself, or as an index into `others`. */
 const SMALL = 0
 const INTERNED = 1
 
 export class Versions {
-  /** How many versions there are. */
+  /** The number of versions. */
   size = 0
-  /** Of each version its code, and its key and kind as one number: they are always looked at together. */
+  /** Two integers per version, adjacent because they are read together: its code, and key * 2 + kind. */
   private entries: Int32Array
-  /** The version of each small number from `least` on, `width` of them a key; 0 for none yet. */
+  /** The direct table: `width` entries per key, for the integers from `least` up. An entry is version + 1, or 0 if unused. */
   private readonly near: Int32Array
   private readonly least: number
   private readonly width: number
-  /** Those of the others, by their hash. */
+  /** The hash table for all other values. A slot is version + 1, or 0 if empty. */
   private slots: Int32Array
   private hashed = 0
   private readonly others: Primitive[] = []
   private readonly otherIds = new Map<Primitive, number>()
 
   /**
-   * @param keys how many keys there are; each begins with the version of its own number
-   * @param initial the value that each key begins with
-   * @param expected how many versions there may be; more cost time
-   * @param span between which numbers the small ones lie
+   * @param keys the number of keys; key k starts with version k
+   * @param initial the initial value of each key
+   * @param expected the expected number of versions; the tables grow if there are more
+   * @param span the range of the small integers in the history
    */
   constructor(
     readonly keys: number,
@@ -61,7 +61,7 @@ export class Versions {
     return this.ofPrimitive(key, primitive(value))
   }
 
-  /** As `of`, for a value that is a primitive already: `primitive` would take that of a list for a text. */
+  /** Like `of`, for a value that is already a Primitive. Encoding it again would mistake an encoded list for a string. */
   ofPrimitive(key: number, value: Primitive): number {
     if (typeof value === 'number' && (value | 0) === value) return this.number(key, value)
     let id = this.otherIds.get(value)
@@ -165,9 +165,9 @@ export class Versions {
   }
 }
 
-/** How many codes that follow each other are neighbours in the table: 64 bytes of it. */
+/** This many consecutive codes hash to adjacent slots, which fill one 64-byte cache line. */
 const LINE = 16
-/** To the next line and one place on: odd, so that probing comes by every place. */
+/** The probe step: one cache line plus one slot. It is odd, so probing visits every slot. */
 const STEP = LINE + 1
 
 const hash = (owner: number, code: number): number => {

@@ -20,7 +20,7 @@ const numRuns = runsOf(2500)
 const settings: RegisterSettings = { initial: null, failedCas: 'observe', cas: true }
 const check = linearizable(casRegister)
 
-/** The verdict of the blocks alone; undefined where they leave it open. */
+/** Returns the verdict of the block algorithm alone, or undefined if it cannot decide. */
 const byBlocks = (history: History): boolean | undefined => {
   const chains = new VersionChains(registers(history, settings), unlimited)
   if (chains.repeats.includes(1)) return undefined
@@ -34,7 +34,7 @@ const bySearch = (history: History): boolean =>
     (part) => createSearch(createProblem(part, casRegister)).run(1e6) === 'linearizable',
   )
 
-describe('blocks agree with the search and with the definition', () => {
+describe('the block algorithm agrees with the search and with brute force', () => {
   const kinds: Record<string, Odds> = {
     'where all is known': { unknown: 0, wrong: 15, tells: true },
     'where much is indeterminate': { unknown: 35, wrong: 10, tells: true },

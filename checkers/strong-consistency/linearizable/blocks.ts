@@ -1,24 +1,31 @@
 /**
- * Decides in linear time whether registers are linearizable when no value of a key is installed twice. After
- * Gibbons and Korach, "Testing shared memories" (SIAM J. Comput. 1997), extended by compare-and-set.
+ * Decides whether registers are linearizable when no value is written twice to the same key.
  *
- * A block is a write with the reads of its value, the compare-and-set that replaces this value, the reads of the
- * new one, and so on. A key is linearizable when each of its blocks is, and no two blocks must each come before
- * the other (docs/algorithms.md has the proof).
+ * A block is a write, the reads of its value, the compare-and-set that replaces that value, the reads of the new value, and
+ * so on. No other write can take effect inside a block, so a linearization is an order of whole blocks. Block A must precede
+ * block B if an operation of A completes before an operation of B is invoked. A key is linearizable if and only if each
+ * block respects real time internally and no two blocks must each precede the other.
+ *
+ * Example: write 1, write 2 and a read of 1 run one after another. The block {write 1, read 1} must come both before and
+ * after the block {write 2}, so the history is not linearizable.
+ *
+ * Cost: linear in the length of the history.
+ * Source: Gibbons and Korach, "Testing shared memories" (SIAM J. Comput. 1997), extended with compare-and-set.
+ * docs/algorithms.md has the proof.
  */
 import { NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
 import { POLL_MASK, type VersionChains } from './version-chains.ts'
 
 export class Blocks {
-  /** By position: 1 + the first version of the block whose last operation begins there, or 0. */
+  /** By history position: 1 + the first version of the block whose last invocation is there, or 0. */
   private readonly heads: Int32Array
-  /** By the first version of a block: the position of its first end; NONE for the initial value. */
+  /** By a block's first version: the position of the block's earliest completion; NONE for the initial value. */
   private readonly first: Int32Array
-  /** By the first version of a block: the position of its last start, or NONE. */
+  /** By a block's first version: the position of the block's latest invocation, or NONE. */
   private readonly last: Int32Array
 
-  /** Adds the contradictions that it finds to `chains`. O(operations). @throws OutOfLimits */
+  /** Records any contradictions in `chains`. O(operations). @throws OutOfLimits */
   constructor(private readonly chains: VersionChains) {
     const { history, versions } = chains.registers
     this.heads = new Int32Array(history.length)
@@ -33,8 +40,8 @@ export class Blocks {
   }
 
   /**
-   * By position: 1 + the first version of the block that comes next there, or 0. Linearizable keys have their
-   * blocks in a legal order.
+   * By history position: 1 + the first version of the block placed there, or 0. Reading the array from left to right gives a
+   * legal order of the blocks of each linearizable key.
    */
   places(): Int32Array {
     const places = new Int32Array(this.heads.length)
@@ -65,7 +72,7 @@ export class Blocks {
           this.reportCycle(version)
   }
 
-  /** Checks the order within the block that begins with a version, and records its first end and last start. */
+  /** Checks real-time order within the block that starts at `head`, and records its earliest completion and latest invocation. */
   private followChain(head: number, reached: Uint8Array): void {
     const { chains } = this
     const { start, end, installed, versions } = chains.registers
@@ -100,7 +107,7 @@ export class Blocks {
     if (!isInitial) this.heads[last] = head + 1
   }
 
-  /** Reports compare-and-sets that installed the versions of each other, without a write that came first. */
+  /** Reports a cycle of compare-and-sets: each expects a value that another installed, and no write starts the chain. */
   private reportCycle(from: number): void {
     const { chains } = this
     const { observed, start, versions } = chains.registers
@@ -113,8 +120,8 @@ export class Blocks {
   }
 
   /**
-   * Finds two blocks that must each come before the other, from the latest block to the earliest. Of the later
-   * blocks only the one with the earliest first end can conflict.
+   * Finds two blocks that must each precede the other, sweeping from the latest block to the earliest. Each block needs only
+   * one comparison: with the already visited block of its key that has the earliest completion.
    */
   private compareBlocks(): void {
     const { chains, heads, first, last } = this
@@ -143,8 +150,8 @@ export class Blocks {
 }
 
 /**
- * The numbers of the operations of all keys without contradiction, in an order that is legal for each key.
- * Failed compare-and-sets are left out. O(operations).
+ * Returns the operations of all keys that have no contradiction, in an order that is legal for each key. Omits failed
+ * compare-and-sets that did not report the value they saw. O(operations).
  */
 export const findLegalOrder = (chains: VersionChains, blocks: Blocks): Int32Array => {
   const { size, versions, installed } = chains.registers
@@ -168,7 +175,7 @@ export const findLegalOrder = (chains: VersionChains, blocks: Blocks): Int32Arra
   return order.subarray(0, length)
 }
 
-/** By version: a linked list of its readers in the order of their invocations. */
+/** Builds a linked list of each version's readers, in invocation order. */
 const listReaders = ({ registers }: VersionChains): { reader: Int32Array; next: Int32Array } => {
   const { size, end, observed, installed, versions } = registers
   const reader = new Int32Array(versions.size).fill(NONE)

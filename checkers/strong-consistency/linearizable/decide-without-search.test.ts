@@ -21,7 +21,7 @@ const anomalies = (history: History) => {
   return verdict.anomalies
 }
 
-describe('the refuter', () => {
+describe('the stale read finder', () => {
   for (const subject of [registerSubject, casSubject])
     test(`raises no false alarm on a ${subject.model.name}, and finds most violations`, () => {
       const seen = { refuted: 0, missed: 0 }
@@ -39,8 +39,8 @@ describe('the refuter', () => {
     })
 })
 
-describe('a proof of registers of unique values', () => {
-  test('loses its force with any of its operations', () => {
+describe('a proof for registers with unique values', () => {
+  test('is minimal: it becomes linearizable without any operation that explains no other', () => {
     let proofs = 0
     const histories = uniqueHistories(9, { unknown: 10, wrong: 20, tells: true })
     fc.assert(
@@ -52,7 +52,7 @@ describe('a proof of registers of unique values', () => {
           expect(bruteForce(only(history, ops), casRegister)).toBe(false)
           const [part] = splitIntoParts(only(history, ops), casRegister)
           for (const [gone, op] of part!.ops.entries()) {
-            // Without what explains a kept operation the rest is incomplete and proves nothing.
+            // Dropping the cause of a kept operation would create a false violation, so skip those.
             if (part!.ops.some((other, kept) => kept !== gone && casRegister.explains!(op, other)))
               continue
             const rest = ops.filter((_, number) => number !== gone)
@@ -65,7 +65,7 @@ describe('a proof of registers of unique values', () => {
     expect(proofs).toBeGreaterThan(numRuns / 6)
   })
 
-  test('is two compare-and-sets that each need the other', () => {
+  test('contains both compare-and-sets when each expects the value of the other', () => {
     const [{ type, ops, summary }] = anomalies(
       lines('0 invoke cas [1,2]', '1 invoke cas [2,1]', '0 ok cas [1,2]', '1 ok cas [2,1]'),
     )
@@ -74,7 +74,7 @@ describe('a proof of registers of unique values', () => {
     expect(summary).toMatch(/^no order of these 2 operations explains them all/)
   })
 
-  test('is found behind another block that reaches further', () => {
+  test('is found when an unrelated write spans both the overwrite and the stale read', () => {
     const [{ type, ops }] = anomalies(
       lines(
         ...['0 invoke write 1', '0 ok write 1', '1 invoke write 2'],
@@ -85,7 +85,7 @@ describe('a proof of registers of unique values', () => {
     expect(type).toBe('stale-read')
   })
 
-  test('is found behind another block that begins between the two and ends after both', () => {
+  test('is found when an unrelated write begins after the overwrite and ends after the stale read', () => {
     const [{ type, ops }] = anomalies(
       lines(
         ...['0 invoke write 1', '0 ok write 1', '2 invoke write 3', '2 ok write 3'],
@@ -96,7 +96,7 @@ describe('a proof of registers of unique values', () => {
     expect(type).toBe('stale-read')
   })
 
-  /** A chain of compare-and-sets one after the other, then a read of one of its values. */
+  /** Builds a sequential chain of compare-and-sets, followed by a read of one of its values. */
   const chain = (length: number, seen: number): History => {
     const text: string[] = ['0 invoke write 0', '0 ok write 0']
     for (let i = 0; i < length; i++)
@@ -104,21 +104,21 @@ describe('a proof of registers of unique values', () => {
     return lines(...text, '1 invoke read', `1 ok read ${seen}`)
   }
 
-  test('goes back along the chain to what it rests on', () => {
+  test('follows a chain of compare-and-sets back to the first write', () => {
     const [{ type, ops, summary }] = anomalies(chain(20, 3))
     expect(ops).toEqual([0, 2, 4, 6, 8, 42])
     expect(type).toBe('stale-read')
     expect(summary).toMatch(/^process 1 read 3 .* although process 0 did compare-and-set 3 to 4/)
   })
 
-  test('ends somewhere in a chain of thousands, and claims nothing of what is left out', () => {
+  test('has at most 64 operations in a chain of thousands, and still names the stale read', () => {
     const [{ type, ops, summary }] = anomalies(chain(5000, 4000))
     expect(ops.length).toBeLessThanOrEqual(64)
     expect(type).toBe('stale-read')
     expect(summary).toMatch(/^process 1 read 4000 .*; 4000 was last written before that, by/)
   })
 
-  test('is told for every key that violates', () => {
+  test('is reported for each violating key', () => {
     const text = ['a', 'b', 'c'].flatMap((key, process) => [
       `${process} invoke write@${key} 1`,
       `${process} ok write@${key} 1`,

@@ -1,8 +1,7 @@
 /**
- * Decides as much of a history as possible before the search. Registers take linear time: keys whose written
- * values never repeat are decided (blocks.ts), and of the other keys most violations are found
- * (find-stale-reads.ts). Collections in which every element is inserted once take near-linear time
- * (../collections).
+ * Decides as much of a history as possible before the search. For registers, linear-time passes decide the keys whose
+ * written values are unique (blocks.ts) and find most violations on the other keys (find-stale-reads.ts). Collections in
+ * which no element is inserted twice take near-linear time (collections/).
  */
 import type { Anomaly, Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -28,7 +27,7 @@ export interface FastDecision<O> {
   readonly operations: number
   readonly indeterminate: number
   readonly keys: number
-  /** How many keys violate the model; `anomalies` proves the first of them. */
+  /** Number of keys that violate the model; `anomalies` has proofs for the first few. */
   readonly violations: number
   readonly anomalies: readonly Anomaly[]
   /** Parts that need the search; empty if a violation was found. */
@@ -60,7 +59,7 @@ export const decideWithoutSearch = <S, O>(
 }
 
 interface Decided<O> {
-  /** The completions of all operations. */
+  /** The completion positions of all operations. */
   readonly ends: readonly Int32Array[]
   readonly keys: number
   /** One for each key that violates the model. */
@@ -124,7 +123,7 @@ const decideRegisters = <S, O>(
   }
 }
 
-/** Keys whose values repeat, or with failed compare-and-sets that blocks cannot decide. */
+/** Returns the keys that blocks cannot decide, because of repeated values or failed compare-and-sets. */
 const findUndecidedKeys = (chains: VersionChains): ReadonlySet<number> => {
   const { repeats } = chains
   const left = new Set<number>()

@@ -1,6 +1,6 @@
 /**
- * Which classes of operations a class may explain (`Model.explains`). Where the model has observed and
- * installed values, an index by value avoids comparing all pairs of classes.
+ * Computes which operation classes each class may explain (`Model.explains`): a write of 1 explains a read of 1. If the
+ * model reports observed and installed values, an index by value avoids comparing all pairs of classes.
  */
 import { appendTo } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
@@ -10,7 +10,7 @@ export class Effects<S, O> {
   private readonly found = new Map<number, readonly number[]>()
   private readonly all: readonly number[]
   private readonly byObserved = new Map<Primitive, number[]>()
-  /** Pure classes that observe no value: any install may explain them. */
+  /** Pure classes that observe no particular value, so any write may explain them. */
   private readonly loose: number[] = []
 
   constructor(

@@ -7,7 +7,7 @@ import type { Problem } from './problem.ts'
 
 type Explanation = Pick<Anomaly, 'summary' | 'reasoning'>
 
-/** For a model with `describeExpected`. @throws OutOfLimits */
+/** The model must have `describeExpected`. @throws OutOfLimits */
 export const explainStep = <S, O>(
   history: History,
   proof: Problem<S, O>,

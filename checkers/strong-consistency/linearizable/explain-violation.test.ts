@@ -9,8 +9,8 @@ import { explainViolation } from './explain-violation.ts'
 
 const numRuns = runsOf(15_000)
 
-describe('a proof is named', () => {
-  test('never where there is none: what the names stand for is impossible in a right history', () => {
+describe('the explanation of a violation', () => {
+  test('never claims a stale read or an unwritten value in a linearizable history', () => {
     let right = 0
     fc.assert(
       fc.property(randomHistories(casSubject, 7), (history) => {
@@ -27,7 +27,7 @@ describe('a proof is named', () => {
     expect(right).toBeGreaterThan(numRuns / 4)
   })
 
-  test('and tells of a write that failed and would have explained it', () => {
+  test('mentions a failed write that would have explained the read', () => {
     const told = (...text: readonly string[]): string => {
       const history = lines(...text)
       return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister)
@@ -42,7 +42,7 @@ describe('a proof is named', () => {
     expect(told(...read, '0 invoke write 7', '0 fail write 7')).toMatch(/by then$/)
   })
 
-  test('with times in seconds, finer where milliseconds do not tell them apart', () => {
+  test('shows times in seconds, with more digits if milliseconds do not tell events apart', () => {
     const told = (unit: number): string => {
       const events = [...lines('0 invoke read', '0 ok read 7')].map((event) => ({
         ...event,

@@ -1,10 +1,10 @@
 /**
- * Describes a minimized violation in one sentence: a read that is stale or returned a value that was never
- * written, or else all operations. Nothing is claimed about values in `elsewhere`, which other operations may have
- * written.
+ * Describes a minimized violation in one sentence. Names a read that is stale or returned a value that was never written,
+ * and otherwise lists the operations. Makes no claims about values in `elsewhere`, because operations outside the proof may
+ * have written them.
  *
- * A read of v is stale if an operation x completed before the read began, left or saw another value, and took
- * effect after every write of v.
+ * A read of v is stale if some operation x completed before the read began, wrote or saw another value, and took effect
+ * after every write of v.
  */
 import type { History } from '../../core/history/history.ts'
 import { getObjectModel, type Model, type Part, type Primitive, show } from '../../core/model.ts'
@@ -17,8 +17,8 @@ interface Explanation {
 }
 
 /**
- * Finding the read takes cubic time. A proof is longer than this if the limits ended its minimization, and then the
- * check would be terminated before it has handed over the violation.
+ * Longer proofs are only listed, because finding the read takes cubic time. A proof can be this long when the limits cut its
+ * minimization short, and then the check would be killed before it reports the violation.
  */
 const MOST_EXPLAINED = 200
 
@@ -39,7 +39,7 @@ export const explainViolation = <S, O>(
 }
 
 class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
-  /** By operation: the value that it saw, and the one that it left. */
+  /** By operation: the value that it observed, and the value that it installed. */
   private readonly seen: readonly (Primitive | undefined)[]
   private readonly left: readonly (Primitive | undefined)[]
   private readonly initial: Primitive
@@ -77,7 +77,7 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
     return this.left.flatMap((left, op) => (left === value ? [op] : []))
   }
 
-  /** Whether `x` shows that the value had been replaced for good before `start`. */
+  /** Whether `x` shows that the value was overwritten before `start` and never written again. */
   private movedOn(x: number, value: Primitive, start: number): boolean {
     if (this.proof.end[x]! >= start) return false
     const left = this.left[x]

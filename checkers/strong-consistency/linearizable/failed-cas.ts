@@ -1,11 +1,15 @@
 /**
- * Failed compare-and-sets that do not tell which value they saw, on registers whose installed values never
- * repeat. Each shows that a version was absent at some moment between its invocation and its completion.
- * Whether all of them fit is NP-complete, so three answers are possible:
- * - They fit, if they do in the legal order with every operation as early as possible, or with every operation
- *   as late as possible.
- * - One is wrong, if its version was certainly there from before its invocation until after its completion.
+ * Checks failed compare-and-sets that do not report the value they saw, on registers whose written values are unique.
+ *
+ * Each such failure shows that the expected value was absent at some moment while the operation ran. Deciding whether all of
+ * them can be satisfied is NP-complete, so there are three possible answers:
+ * - Linearizable, if all failures fit the legal order from blocks.ts, with every operation scheduled as early as possible or
+ *   with every operation scheduled as late as possible.
+ * - A violation, if the expected value was certainly present for the whole duration of a failure.
  * - Otherwise the key is left to the general search.
+ *
+ * Example: write 1, a failed compare-and-set from 1 to 2 and a read of 1 run one after another. The register held 1
+ * throughout the compare-and-set, so it should have succeeded.
  */
 import { NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
@@ -14,7 +18,7 @@ import type { VersionChains } from './version-chains.ts'
 
 const REACH = 64
 
-/** Adds certain violations to the contradictions. @returns the keys that stay undecided */
+/** Records definite violations in `chains`. @returns the keys that stay undecided */
 export const decideFailedCas = (chains: VersionChains, blocks: Blocks): ReadonlySet<number> => {
   const { differs, key } = chains.registers
   const open = [...differs].filter(([op]) => chains.isOpen(key[op]!))
@@ -33,13 +37,13 @@ export const decideFailedCas = (chains: VersionChains, blocks: Blocks): Readonly
   return new Set([...undecided].filter((one) => chains.isOpen(one)))
 }
 
-/** The positions between which each version is the current one; NEVER for one that never is. */
+/** The positions between which each version is current; NEVER for a version that is never current. */
 interface Schedule {
   readonly from: Int32Array
   readonly to: Int32Array
 }
 
-/** The keys with a failed compare-and-set that does not fit a schedule. */
+/** Returns the keys on which a failed compare-and-set contradicts the schedule. */
 const findMisfits = (
   { registers }: VersionChains,
   open: readonly (readonly [op: number, version: number])[],
@@ -95,7 +99,7 @@ const createSchedule = (size: number): Schedule => ({
   to: new Int32Array(size).fill(NEVER),
 })
 
-/** Positions of events which show that a version was there during all of `op`. */
+/** Returns the positions of events that prove that `version` was current throughout `op`, if it finds any. */
 const findProofOfPresence = (
   chains: VersionChains,
   op: number,

@@ -1,7 +1,15 @@
 /**
- * Finds most violations of registers in linear time, also where values repeat: reads of a value that had certainly
- * been overwritten. Another operation shows another value, and lies between the last completion of all writes of
- * the value and the read. There are no false alarms; the search decides keys without a stale read.
+ * Finds stale reads of registers, even when values repeat. This catches most violations without a search.
+ *
+ * A read of v is stale if another operation wrote or saw a different value, began after all candidate writes of v had
+ * completed, and completed before the read began. One sweep over the events tracks the last write of each value and, per
+ * key, the two most recently invoked completed operations that show different values. The check is sound but not complete:
+ * the search decides the keys that have no stale read.
+ *
+ * Example: write 1, write 1, write 2 and a read of 1 run one after another. Write 2 lies between the last write of 1 and the
+ * read.
+ *
+ * Cost: O(events).
  */
 import { NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
@@ -9,7 +17,7 @@ import type { Registers } from '../../shared/registers/registers.ts'
 import { POLL_MASK } from './version-chains.ts'
 
 export interface StaleRead {
-  /** The operation that saw an overwritten value, or one that had not been written. */
+  /** The operation that saw an overwritten or never-written value. */
   readonly observer: number
   /** The operation that shows another value in between; NONE if the value had not been written. */
   readonly between: number
@@ -17,7 +25,7 @@ export interface StaleRead {
   readonly install: number
 }
 
-/** The first stale read of each key. O(events). */
+/** Returns the first stale read of each wanted key. */
 export const findStaleReads = (
   registers: Registers,
   wanted: ReadonlySet<number>,
@@ -40,7 +48,7 @@ export const findStaleReads = (
   return found
 }
 
-/** For each event of the wanted keys 1 + the number of its operation. */
+/** By history position: 1 + the number of the event's operation, or 0 if its key is not wanted. */
 const getOperationsByPosition = (registers: Registers, wanted: ReadonlySet<number>): Int32Array => {
   const { history, size, key, start, end } = registers
   const all = wanted.size === registers.versions.keys
@@ -54,13 +62,13 @@ const getOperationsByPosition = (registers: Registers, wanted: ReadonlySet<numbe
 }
 
 class StaleReadFinder {
-  /** By version: the write that completes last of those invoked so far, or NONE. */
+  /** By version: among its writes invoked so far, the write that completes last, or NONE. */
   private readonly lastInstall: Int32Array
   /** By key: the completed operation that was invoked last. */
   private readonly latest: Int32Array
-  /** By key: the completed operation invoked last that shows another value than `latest`. */
+  /** By key: the last-invoked completed operation whose value differs from the value of `latest`. */
   private readonly other: Int32Array
-  /** By operation: both, as of its invocation. */
+  /** By operation: `latest` and `other` at the time of its invocation. */
   private readonly latestThen: Int32Array
   private readonly otherThen: Int32Array
 
@@ -120,7 +128,7 @@ class StaleReadFinder {
     }
   }
 
-  /** The version that the register held when the operation had taken effect, or NONE. */
+  /** The version that the register held just after the operation, or NONE. */
   private shown(op: number): number {
     const { observed, installed } = this.registers
     return installed[op] === NONE ? observed[op]! : installed[op]!

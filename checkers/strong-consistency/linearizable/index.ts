@@ -1,13 +1,13 @@
 /**
- * Linearizability (Herlihy and Wing 1990): every operation took effect at one moment between its
- * invocation and its completion, as the model allows. A history is linearizable exactly when the history of
- * each object is, so each object is checked separately.
+ * Checks linearizability (Herlihy and Wing 1990): every operation appears to take effect at one instant between its
+ * invocation and its completion, in an order that the model allows. A history is linearizable if and only if each object's
+ * history is, so each object is checked separately.
  *
- * Fast rules come first (decide-without-search.ts): they decide registers whose written values never
- * repeat, and find most violations of the others. The search decides the rest (search-parts.ts).
+ * Fast algorithms run first (decide-without-search.ts). They decide registers and collections whose values are unique, and
+ * find most violations on other registers. The search decides the rest (search-parts.ts).
  *
- * The general problem is NP-complete. Histories with many concurrent operations on one key whose values repeat may
- * exceed the limits; the verdict is then `unknown`.
+ * The general problem is NP-complete. A key with repeated values and many concurrent operations may exceed the limits; the
+ * verdict is then `unknown`.
  */
 import type { Anomaly, Checker, CheckerPlugin, Limits, Stats } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'

@@ -189,20 +189,20 @@ describe('a register is not linearizable when', () => {
       expect(check(only(history, anomaly.ops), unlimited).valid).toBe(false)
     })
 
-  test('a failed compare-and-set is dropped on request', () => {
+  test('a compare-and-set fails wrongly, unless failedCas is set to drop', () => {
     const text = ['0 invoke write 1', '0 ok write 1', '1 invoke cas [1,2]', '1 fail cas [1,2]']
     const dropping = linearizable(configure({ failedCas: 'drop' }))
     expect(dropping(lines(...text), unlimited).valid).toBe(true)
   })
 
-  test('the initial value is another one', () => {
+  test('a read returns 0 before any write, unless the initial value is set to 0', () => {
     const history = lines('0 invoke read', '0 ok read 0')
     expect(linearizable(configure({ initial: 0 }))(history, unlimited).valid).toBe(true)
     expect(check(history, unlimited).valid).toBe(false)
   })
 })
 
-describe('the search agrees with the definition', () => {
+describe('the checker agrees with brute force', () => {
   const numRuns = runsOf(15_000)
   const subjects = { register: registerSubject, 'cas-register': casSubject, kv: kvSubject }
   for (const [name, subject] of Object.entries(subjects))
@@ -226,7 +226,7 @@ describe('the search agrees with the definition', () => {
 })
 
 describe('a proof', () => {
-  test('of a stale read among thousands of operations is a handful of them', () => {
+  test('of a stale read among thousands of operations has three operations', () => {
     const events: string[] = []
     for (let i = 0; i < 2000; i++) {
       const key = i % 5
@@ -246,7 +246,7 @@ describe('a proof', () => {
     register: registerSubject,
     'cas-register': casSubject,
   }))
-    test(`of a ${name} loses its force with any of its operations`, () => {
+    test(`for a ${name} is minimal: it becomes linearizable without any operation that explains no other`, () => {
       const { model } = subject
       let proofs = 0
       fc.assert(
@@ -257,7 +257,7 @@ describe('a proof', () => {
           const { ops } = verdict.anomalies[0]
           const [part] = splitIntoParts(only(history, ops), model)
           for (const [gone, op] of part!.ops.entries()) {
-            // Without what may explain a kept operation the rest is incomplete and proves nothing.
+            // Dropping a possible cause of a kept operation would create a false violation, so skip those.
             const explains = part!.ops.some(
               (other, kept) =>
                 kept !== gone &&
@@ -275,7 +275,7 @@ describe('a proof', () => {
       expect(proofs).toBeGreaterThan(500)
     })
 
-  test('is found for every read that a long right history is made to answer from the past', () => {
+  test('of at most five operations is found when a stale read is injected into a long valid history', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 31 - 1 }), (random) => {
         const history = longHistory(random, 400)
@@ -287,7 +287,7 @@ describe('a proof', () => {
         const { start } = [...history.operations()]
           .filter(({ completion }) => completion?.index === at)
           .map(({ invoke }) => ({ start: invoke.index }))[0]!
-        // The value before last of those written and acknowledged, one after the other, before it.
+        // Pick a value that was certainly overwritten before the read began.
         const writes = [...history.operations()].filter(
           ({ invoke, completion }) => invoke.f === 'write' && (completion?.index ?? start) < start,
         )
@@ -305,8 +305,8 @@ describe('a proof', () => {
 
 describe('limits', () => {
   /**
-   * Concurrent writes of repeated values, then reads that make it hard and wrong: 5 became 7 only once,
-   * and the other way to 7, from 9, is one to which no way leads.
+   * A violation that is expensive to find: many concurrent updates with repeated values, then reads of 7, 5 and 7. Only one
+   * compare-and-set goes from 5 to 7. The other way to reach 7 is from 9, which the register can never hold.
    */
   const hard = (): History => {
     const text: string[] = []
@@ -320,7 +320,7 @@ describe('limits', () => {
     return lines(...text)
   }
 
-  test('end a check as unknown, with the reason and how far it came', () => {
+  test('end a check with an unknown verdict that gives the reason and the progress', () => {
     let polls = 0
     const limits: Limits = { exceeded: () => (++polls > 5 ? 'out of time (1 s)' : undefined) }
     const verdict = check(hard(), limits)
@@ -332,7 +332,7 @@ describe('limits', () => {
     })
   })
 
-  test('are told how many bytes the tables hold, and hold at every bound', () => {
+  test('receive the size of the tables, and stop the check as soon as it exceeds the memory bound', () => {
     let most = 0
     const watching: Limits = {
       exceeded: (bytes) => {
@@ -369,7 +369,7 @@ describe('limits', () => {
   })
 })
 
-test('a model that cannot read the history answers unknown with the operation', () => {
+test('an operation that the model does not support gives an unknown verdict that names it', () => {
   const verdict = plugin.check(lines('0 invoke add 1', '0 ok add 1'), unlimited)
   expect(verdict).toMatchObject({
     valid: 'unknown',
@@ -377,7 +377,7 @@ test('a model that cannot read the history answers unknown with the operation', 
   })
 })
 
-test('a history of 200,000 operations on one key overflows no stack', () => {
+test('a history of 200,000 operations on one key does not overflow the stack', () => {
   const events = Array.from({ length: 200_000 }, (_, i) => [
     { process: 0, type: 'invoke' as const, f: 'write', value: i },
     { process: 0, type: 'ok' as const, f: 'write', value: i },

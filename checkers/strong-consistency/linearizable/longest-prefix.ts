@@ -1,6 +1,6 @@
 /**
- * How far a linearization of a violating part gets: the longest prefix of its completions that can be
- * linearized, and the operation that cannot follow, as Knossos and Porcupine show it.
+ * Finds the longest linearizable prefix of a violating part and the operation that cannot follow it, as Knossos and
+ * Porcupine report them.
  */
 import type { Limits } from '../../core/checker.ts'
 import type { History, Key } from '../../core/history/history.ts'
@@ -8,7 +8,7 @@ import { type Part, show } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
 import { createSearch, getFoundOrder, type Problem, runSearch } from './problem.ts'
 
-/** Operations are named by the `index` of their invocations. */
+/** Operations are identified by the `index` of their invocations. */
 export interface LongestPrefix {
   readonly key: Key | undefined
   /**
@@ -18,7 +18,7 @@ export interface LongestPrefix {
   readonly ops: readonly number[]
   /** How many operations precede `ops`, if the list was shortened. */
   readonly before?: number
-  /** The states after the last of `ops`: at most a hundred. */
+  /** The model's state after each of the last operations in `ops`, at most 100 states. */
   readonly states: readonly string[]
   /** The operation whose completion no linearization explains. */
   readonly stuck: number
@@ -50,14 +50,14 @@ export const findLongestPrefix = <S, O>(
   }
 }
 
-/** The longest prefix and the operation that cannot follow, by their numbers in the part. @throws OutOfLimits */
+/** Returns the longest prefix and the operation that cannot follow it, as operation numbers. @throws OutOfLimits */
 export const findLongestOrder = <S, O>(
   problem: Problem<S, O>,
   limits: Limits,
 ): { readonly order: readonly number[]; readonly stuck: number } => {
   let end = searchToEnd(problem, limits).deepest
   let prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
-  // A search that looks ahead may fail at a later return before it has found the first one that is impossible.
+  // With look-ahead (R6), `deepest` may lie beyond the first impossible return, so cut again until the prefix is linearizable.
   while (!prefix.found) {
     end = prefix.deepest
     prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
@@ -65,7 +65,7 @@ export const findLongestOrder = <S, O>(
   return { order: prefix.order, stuck: problem.part.returns[end]! }
 }
 
-/** The part as known just before a return: operations that complete later are pending. */
+/** Truncates the part just before a return. Operations that complete later become pending. */
 const cutBeforeReturn = <S, O>(problem: Problem<S, O>, end: number): Problem<S, O> => {
   const { part, classes } = problem
   const returns = part.returns.subarray(0, end)

@@ -1,6 +1,6 @@
 /**
- * A model as a state machine on small numbers. States and operation classes are interned, and `step` uses a
- * direct-mapped cache of fixed size: an overwritten cache line costs one more call of the model.
+ * Wraps a model as a state machine over small integers. States and operation classes are interned. Transitions are kept in a
+ * fixed-size direct-mapped cache, so a collision only costs another call to the model.
  */
 import { numberFor } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
@@ -17,7 +17,7 @@ export class Machine<S, O> {
   bytes: number
   private readonly states: S[] = []
   private readonly ids = new Map<Primitive, number>()
-  /** Lines of [state + 1, class, next]. */
+  /** Each cache line is [state + 1, class, next state]. */
   private readonly cache: Int32Array
   private readonly mask: number
 
@@ -43,8 +43,8 @@ export class Machine<S, O> {
   }
 
   /**
-   * `step` for growing states, but ASTRAY if the state after it cannot lead to what the pure class `read` saw.
-   * Most states cannot, and interning them would cost the most.
+   * Like `step`, for models whose state grows, but returns ASTRAY if the new state cannot lead to the value that class
+   * `read` returned. Most states cannot, and this avoids interning them, which is the expensive part.
    */
   stepToward(state: number, cls: number, read: number): number {
     const line = this.line(state, cls)

@@ -1,7 +1,7 @@
 /**
- * The visited configurations in one open-addressed table of integers: [k + 1, state, mask…, used…]. A
- * configuration is dead if one with equal k, state and mask and a subset of its used indeterminate operations was
- * visited.
+ * The set of visited configurations, as an open-addressing hash table with integer rows [k + 1, state, mask…, used…]. A
+ * configuration is dead (not worth exploring) if a visited configuration has the same k, state and mask and used a subset of
+ * its indeterminate operations.
  */
 export class Memo {
   private table: Int32Array
@@ -16,13 +16,13 @@ export class Memo {
     this.table = new Int32Array(this.capacity * this.width)
   }
 
-  /** The size of the table, with that of the next larger one if it is about to grow. */
+  /** The size of the table, plus the size of its replacement if it is about to grow. */
   get bytes(): number {
     const near = this.size * 2 + 4096 >= this.capacity && this.capacity > 4096
     return near ? this.table.byteLength * 3 : this.table.byteLength
   }
 
-  /** Adds the configuration [k, state, mask…, used…] at `at` in `from`. @returns false if it is dead */
+  /** Adds the configuration [k, state, mask…, used…] that starts at `from[at]`. @returns false if it is dead */
   add(from: Int32Array, at: number): boolean {
     if (this.size * 2 >= this.capacity) this.grow()
     const { table, width } = this
@@ -86,7 +86,7 @@ export class Memo {
   }
 }
 
-/** The entry used a subset of what the configuration used; a strict superset; neither. */
+/** How a stored entry's used set compares with the new configuration's: subset, strict superset, or neither. */
 const NO_MORE = 0
 const FEWER = 1
 const INCOMPARABLE = 2

@@ -1,7 +1,9 @@
 /**
- * Reduces a part that is not linearizable to a minimal set of operations that still violates the model. An
- * operation is removed with everything that it may explain (`Model.explains`), or with its group (`Model.group`),
- * so that the rest does not violate the model only because it is incomplete.
+ * Shrinks a nonlinearizable part to a minimal set of operations that still violates the model.
+ *
+ * Dropping operations freely would create false violations: without write 1, a correct read of 1 looks wrong. So each
+ * operation is dropped together with everything that it may explain (`Model.explains`), or with its group (`Model.group`). A
+ * search with a bounded budget checks each candidate.
  */
 import type { Limits } from '../../core/checker.ts'
 import type { Part, Primitive } from '../../core/model.ts'
@@ -11,12 +13,12 @@ import { NEVER } from '../../shared/part.ts'
 import { createSearch, type Problem, restrictProblem, runSearch } from './problem.ts'
 
 export interface FoundViolation {
-  /** The first return that no linearization passes. */
+  /** The first return that no linearization gets past. */
   readonly deepest: number
   readonly configurations: number
 }
 
-/** Numbers of the remaining operations, ascending. Beyond the limits the set is not minimal. */
+/** Returns the remaining operation numbers, ascending. If the limits are reached, the result may not be minimal. */
 export const minimizeViolation = <S, O>(
   whole: Problem<S, O>,
   { deepest, configurations }: FoundViolation,
@@ -35,8 +37,8 @@ export const minimizeViolation = <S, O>(
 }
 
 /**
- * The operations invoked before the first return that no linearization passes, without those that later ones
- * may explain. If these are needed for the violation, a later cut is tried.
+ * Drops the operations invoked after the first impossible return, and everything that they may explain. If the rest no
+ * longer violates the model, tries a later cut.
  */
 const cutAfterViolation = <S, O>(
   part: Part<O>,
@@ -58,9 +60,9 @@ class Dependents<S, O> {
   constructor(private readonly whole: Problem<S, O>) {}
 
   /**
-   * The operations of `kept` that remain without `dropped` and everything that these may explain. A completed
-   * operation that goes takes all its effects with it. An indeterminate one may stay and merely not take
-   * effect, so that only its effects from that position on go.
+   * Removes `dropped` from `kept`, along with everything that the dropped operations may explain, transitively. A completed
+   * operation that loses a cause is removed with all its effects. An indeterminate operation that loses a cause stays,
+   * because it need not take effect; only its effects from that position on are removed.
    */
   without(kept: readonly number[], dropped: readonly number[]): number[] {
     const { part, classes } = this.whole
@@ -108,7 +110,7 @@ class Dependents<S, O> {
     )
   }
 
-  /** By class: the position from which on it may lack one of its causes. */
+  /** By class: the earliest position from which its operations may be missing a cause. */
   private lostByClass(causes: ReadonlyMap<number, number>): Map<number, number> {
     const { classes, effects } = this.whole
     const lost = new Map<number, number>()

@@ -6,7 +6,7 @@ import { NEVER } from '../../shared/part.ts'
 export const MOST_SHOWN = 8
 
 export class OperationFormatter<S, O> {
-  /** Decimals of seconds: enough to tell the events apart. */
+  /** Decimal places for times in seconds: 3, or 6 if milliseconds do not tell the events apart. */
   private readonly digits: number
 
   constructor(
@@ -23,7 +23,7 @@ export class OperationFormatter<S, O> {
 
   describeAll(): string {
     const { length } = this.proof.ops
-    // A proof ends with the operation that is wrong.
+    // Show the last operations, because the offending operation is at the end of a proof.
     const shown = [...this.proof.ops.keys()].slice(-MOST_SHOWN).map((op) => this.doesDuring(op))
     const more = length > MOST_SHOWN ? `${length - MOST_SHOWN} earlier ones; ` : ''
     return length === 1
@@ -57,8 +57,9 @@ export class OperationFormatter<S, O> {
   }
 
   /**
-   * "; the write that process 3 began at 1.204 s failed", or '' without such an operation. Failed operations are in no
-   * proof, but a reader who finds one in the history that explains what `seer` saw would take the proof for wrong.
+   * Returns "; the write that process 3 began at 1.204 s failed" if a failed operation would explain what `seer` saw, else
+   * ''. Proofs omit failed operations, so a reader who found it in the history would otherwise think that the proof is
+   * wrong.
    */
   protected describeFailedAttempt(seer: number, explains: (op: O) => boolean): string {
     const { history, model, proof } = this

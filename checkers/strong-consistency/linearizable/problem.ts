@@ -1,6 +1,6 @@
 /**
- * A part with everything that the search derives from the classes of its operations. Smaller problems, as the
- * minimization needs many, share these.
+ * A search problem: a part plus the tables derived from its operation classes. Minimization creates many subproblems, which
+ * share these tables.
  */
 import type { Limits } from '../../core/checker.ts'
 import { getObjectModel, type Model, type Part } from '../../core/model.ts'
@@ -39,7 +39,7 @@ export const createClassifiedProblem = <S, O>(
   }
 }
 
-/** The problem with these operations alone; `keep` is ascending. */
+/** Restricts the problem to the operations in `keep`, which must be ascending. */
 export const restrictProblem = <S, O>(
   whole: Problem<S, O>,
   keep: readonly number[],
@@ -63,7 +63,7 @@ export const createSearch = <S, O>(of: Problem<S, O>, rules?: Rules): Search => 
   )
 }
 
-/** The linearization that a search found, as numbers of operations. */
+/** Returns the linearization that a search found, as operation numbers. */
 export const getFoundOrder = <S, O>({ part, model }: Problem<S, O>, search: Search): number[] => {
   const order = search.order()
   const reduced = model.reduced?.(part)

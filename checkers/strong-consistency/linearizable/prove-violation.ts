@@ -13,11 +13,11 @@ import { minimizeViolation } from './minimize-violation.ts'
 import { createProblem, createSearch, type Problem, restrictProblem } from './problem.ts'
 import type { Contradiction, VersionChains } from './version-chains.ts'
 
-/** The most operations of a proof, and of one that is not minimized. */
+/** Maximum size of a proof, and of a proof that is reported without minimization. */
 const MOST_OPS = 64
 const MOST_UNMINIMIZED = 8
 const PATIENCE = 100_000
-/** How many operations before and after an operation are searched for a write. */
+/** How many operations to scan in each direction when looking for a nearby write. */
 const REACH = 10_000
 
 export const describeViolation = <S, O>(
@@ -41,7 +41,7 @@ export const proveContradiction = <S, O>(
 ): Anomaly => {
   const { registers, producer, happened } = chains
   const { history, observed, end, versions } = registers
-  /** The writer of what an operation saw, and an operation that shows an indeterminate one to have happened. */
+  /** The write that `op` observed and, if `op` is indeterminate, an operation that proves that it took effect. */
   const causesOf = (op: number): readonly number[] => [
     observed[op] === NONE ? NONE : producer[observed[op]!]!,
     end[op] === NEVER ? (happened.get(op) ?? NONE) : NONE,
@@ -63,9 +63,10 @@ export const proveContradiction = <S, O>(
 }
 
 /**
- * Proves a stale read by the read, the last write of its value, the operation that shows another value in between, and
- * a write of each value that these saw. If that is no proof, the history of the key up to the read is minimized.
- * @param whole creates the problem of the whole key
+ * Proves a stale read with the read, the last write of its value, the intervening operation that shows another value, and a
+ * write of each value that those operations saw. If that set is not a minimal proof, minimizes the key's history up to the
+ * read instead.
+ * @param whole creates the problem for the whole key
  */
 export const proveStaleRead = <S, O>(
   registers: Registers,
@@ -101,7 +102,7 @@ export const proveStaleRead = <S, O>(
   return describeViolation(history, model, name, positions, values)
 }
 
-/** The operations with their causes, and the causes of these, up to a number of operations. NONE is no cause. */
+/** Adds the causes of `ops` transitively, up to `most` operations in total. Ignores NONE. */
 const addCauses = (
   ops: readonly number[],
   most: number,
@@ -117,7 +118,7 @@ const addCauses = (
 const getPositions = ({ start }: Registers, ops: ReadonlySet<number>): number[] =>
   [...ops].map((op) => start[op]!).sort((a, b) => a - b)
 
-/** Whether the operations violate the model, and do not without the read. */
+/** Whether the operations violate the model with the read, but are linearizable without it. */
 const isMinimal = <S, O>(small: Problem<S, O>, read: number): boolean => {
   const rest = [...small.part.ops.keys()].filter((number) => small.part.start[number] !== read)
   return (
@@ -128,8 +129,8 @@ const isMinimal = <S, O>(small: Problem<S, O>, read: number): boolean => {
 }
 
 /**
- * A write that shows the value to be overwritten, as it depends on nothing else; or the operation found if no
- * write is near.
+ * Looks for a nearby blind write that overwrote the value, because it needs no other operations in the proof. Falls back to
+ * `between`.
  */
 const findWriteBetween = (
   registers: Registers,
@@ -146,7 +147,7 @@ const findWriteBetween = (
   return between
 }
 
-/** A write of the value that an operation saw, unless one is known or none is near. */
+/** Finds a write of the value that `op` saw. Returns NONE if `known` already has one, or if there is none nearby. */
 const findMissingWrite = (registers: Registers, op: number, known: ReadonlySet<number>): number => {
   const { start, end, observed, installed, versions } = registers
   const version = observed[op]!
@@ -157,7 +158,7 @@ const findMissingWrite = (registers: Registers, op: number, known: ReadonlySet<n
   return isKnown ? NONE : findInstallBefore(registers, op, version)
 }
 
-/** The nearest write of a version that was invoked before an operation completed, or else a compare-and-set. */
+/** Finds the nearest write of `version` invoked before `op` completed, or failing that a compare-and-set that installs it. */
 const findInstallBefore = (
   { size, start, end, observed, installed }: Registers,
   op: number,

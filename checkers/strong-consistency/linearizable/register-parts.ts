@@ -1,4 +1,4 @@
-/** Creates parts for the search from the columns of registers: the model reads only one operation of each class. */
+/** Builds search parts from the columnar form of a register history. The model parses only one operation per class. */
 import { NONE } from '../../core/history/history.ts'
 import { numberFor } from '../../core/maps.ts'
 import type { Model, Part } from '../../core/model.ts'
@@ -7,7 +7,7 @@ import { keyName, type Registers } from '../../shared/registers/registers.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import type { Classified } from './problem.ts'
 
-/** The operations of one key by number, and the completed ones among them in the order of their completions. */
+/** The operation numbers of one key. `returns` lists the completed operations, as indices into `ops`, in completion order. */
 export interface KeyOperations {
   readonly key: number
   readonly ops: Int32Array
@@ -18,7 +18,7 @@ export interface KeyOperations {
 export const groupByKey = (registers: Registers, wanted: ReadonlySet<number>): KeyOperations[] => {
   const { history, key, end, versions } = registers
   const { offset, items } = bucketSort(key, versions.keys)
-  // By position of a completion: its key, and the number of the operation among those of the key.
+  // By completion position: the operation's key, and its index among that key's operations.
   const keyAt = new Int32Array(history.length).fill(NONE)
   const numberAt = new Int32Array(history.length)
   items.forEach((op, at) => {

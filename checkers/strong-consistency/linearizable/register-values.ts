@@ -1,10 +1,10 @@
 /**
- * Which operations see and install which value, for two rules of the search of registers. They are built only
- * when a search has become long, because they cost more than most searches.
+ * Indexes register operations by the value that they observe or install, for two pruning rules of search.ts. The index costs
+ * more than most searches, so it is built only once a search has run for a while.
  *
- * R7 A blind write whose value no remaining operation sees takes effect together with another write, just
- *    before it. This does not hold with failed compare-and-sets that only show that a value was absent.
- * R8 A value is not overwritten while a remaining operation must still see it and none can install it again.
+ * R7 If no remaining operation observes a blind write's value, that write is linearized just before another blind write,
+ *    which hides it. The rule is off if a failed compare-and-set only shows that a value was absent.
+ * R8 Never overwrite a value that a remaining operation must observe, unless another operation can install it again.
  */
 import { numberFor } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
@@ -16,17 +16,17 @@ import type { SearchPlan } from './search-plan.ts'
 const NO_VALUE = -1
 
 export class RegisterValues {
-  /** By class: the number of the value that it sees, and of the one that it installs. */
+  /** By class: the number of the value that it observes (`seen`) and of the value that it installs (`left`). */
   readonly seen: Int32Array
   readonly left: Int32Array
   /** Completed operations that see, and that install, each value. */
   readonly observers: RanksByValue
   readonly producers: RanksByValue
-  /** Indeterminate operations that do, counted from 0. */
+  /** The same for indeterminate operations, numbered from 0. */
   readonly optionalObservers: RanksByValue
   readonly optionalProducers: RanksByValue
   readonly bytes: number
-  /** Whether R7 holds. */
+  /** Whether R7 applies. */
   readonly absorbs: boolean
   private readonly ofStates: number[] = []
   private readonly numbers = new Map<Primitive, number>()
@@ -78,7 +78,7 @@ export class RanksByValue {
     return end > offset[value]! ? items[end - 1]! : -1
   }
 
-  /** Whether one of the operations of a value from rank `from` on passes. */
+  /** Whether any operation for `value` with a rank of at least `from` satisfies `passes`. */
   some(value: number, from: number, passes: (rank: number) => boolean): boolean {
     const { offset, items } = this.ranks
     const end = offset[value + 1]!

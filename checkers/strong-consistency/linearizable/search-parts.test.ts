@@ -14,9 +14,9 @@ const seed = 20261121
 const runs = runsOf(2000)
 
 /**
- * Concurrent compare-and-sets that may have happened, and writes, of few values; then reads. From 5 to 7
- * there is one compare-and-set, and another one from 9, which leads back to 8 only: so without a write of 8
- * the reads are wrong, and each takes one round or several to tell.
+ * Concurrent indeterminate compare-and-sets and writes over a few values, followed by reads. One compare-and-set goes from 5
+ * to 7 and another from 9 to 7, but 9 is reachable only from 8. So reading 7, 5, 7 is a violation unless 8 is written. The
+ * search needs one or several turns to decide such a key.
  */
 const hardKey = fc
   .record({
@@ -52,7 +52,7 @@ const hardKey = fc
     ]
   })
 
-/** Histories beside each other, event by event in turn, each on keys and processes of its own. */
+/** Interleaves histories event by event, giving each its own keys and processes. */
 const together = (all: readonly (readonly EventInput[])[]): History => {
   const events: EventInput[] = []
   const longest = Math.max(...all.map(({ length }) => length))
@@ -93,7 +93,7 @@ const histories: Record<string, { model: Model; of: fc.Arbitrary<History>; runs:
 
 describe('keys that are searched in turns', () => {
   for (const [name, { model, of, runs }] of Object.entries(histories))
-    test(`get the verdict that each gets alone: ${name}`, () => {
+    test(`get the same verdict as when each key is checked alone: ${name}`, () => {
       const check = linearizable(model)
       const seen = { true: 0, false: 0 }
       fc.assert(
@@ -114,7 +114,7 @@ describe('keys that are searched in turns', () => {
       expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 50)
     })
 
-  test('are counted when the limits end the search', () => {
+  test('are reported as a count of undecided keys when the limits end the search', () => {
     const history = together(fc.sample(hardKey, { numRuns: 30, seed }))
     const reasons = [25, 30, 35, 40].map((most) => {
       let polls = 0

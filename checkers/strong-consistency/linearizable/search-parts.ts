@@ -11,7 +11,7 @@ import { countOpenEntries } from './search-plan.ts'
 /** Creates a part when its first turn comes. */
 export type UndecidedPart<O> = () => Classified<O>
 
-/** Without a violation and a reason, every part is linearizable. */
+/** If neither `violation` nor `reason` is set, every part is linearizable. */
 export interface SearchResult<S, O> {
   readonly configurations: number
   readonly violation?: SearchedPart<S, O>
@@ -24,16 +24,15 @@ interface SearchedPart<S, O> {
   readonly search: Search
 }
 
-/** Configurations in the first turn of a part, and the factor for each next turn. */
+/** A part's budget for its first turn, in configurations, and the factor by which it grows each turn. */
 const FIRST_TURN = 1024
 const GROWTH = 8
 /** Configurations between two checks of the limits: about a millisecond. */
 const STEP = 1024
 
 /**
- * @param keys number of parts of the history, decided ones included
- *
- * @param heldBytes memory of the history and its parts
+ * @param keys number of parts in the history, including decided parts
+ * @param heldBytes memory already used by the history and its parts
  */
 export const searchParts = <S, O>(
   parts: readonly UndecidedPart<O>[],

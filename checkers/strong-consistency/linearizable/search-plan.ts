@@ -1,8 +1,8 @@
 /**
- * The tables that the search needs of a part. Completed operations are numbered by the order of their returns
- * (`rank`). A configuration needs the number of returns passed and one bit, its slot, for each operation open
- * there, so its size depends on the concurrency and not on the length of the history. Operations of unknown
- * outcome follow the completed ones, if they explain anything.
+ * Precomputes the tables for searching one part. Completed operations are numbered in the order of their returns (their
+ * rank). Each gets a slot, a bit in the configuration's mask, which is reused after it returns. The size of the mask
+ * therefore depends on the concurrency, not on the length of the history. Indeterminate ("optional") operations are numbered
+ * after the completed operations, and are left out if they explain nothing.
  */
 import type { Part } from '../../core/model.ts'
 import { NEVER, type OperationClasses } from '../../shared/part.ts'
@@ -13,22 +13,22 @@ export interface SearchPlan {
   readonly required: number
   /** How many may take effect: numbers required … required+optional-1. */
   readonly optional: number
-  /** Number in the part of each operation. */
+  /** By rank: the operation's number in the part. */
   readonly op: Int32Array
   readonly cls: Int32Array
   readonly pure: Uint8Array
   readonly slot: Int32Array
   readonly slots: number
-  /** `open[offset[k] … offset[k+1]-1]`: ranks of the operations open at return k, by return. */
+  /** `open[offset[k] … offset[k+1]-1]` lists the ranks of the operations open at return k, ascending. */
   readonly offset: Int32Array
   readonly open: Int32Array
   /** For each rank: the first return at which it is open. */
   readonly since: Int32Array
-  /** For each entry of `open`: the entry before it of the same class open at the same return, or -1. */
+  /** For each entry of `open`: the previous entry with the same class at the same return, or -1. */
   readonly twin: Int32Array
   /** How many optional operations were invoked before return k. */
   readonly available: Int32Array
-  /** For each optional operation, counted from 0: the one of the same class before it, or -1. */
+  /** For each optional operation, numbered from 0: the previous optional operation of the same class, or -1. */
   readonly optionalTwin: Int32Array
   readonly ahead: LookAhead | undefined
   readonly bytes: number
@@ -82,10 +82,7 @@ export const planSearch = <S, O>(
   }
 }
 
-/**
- * The indeterminate operations that explain a completed one, directly or through others, in the order of their
- * invocations.
- */
+/** Returns the indeterminate operations that may explain a completed operation, directly or transitively, in invocation order. */
 const findUsefulOptional = <S, O>(
   part: Part<O>,
   classes: OperationClasses<O>,
@@ -106,7 +103,7 @@ const findUsefulOptional = <S, O>(
       if (completed.has(effect)) kept.add(cause)
       else if (causes.has(effect)) causesOf.set(effect, [...(causesOf.get(effect) ?? []), cause])
     }
-  // A set visits what is added while it is gone through.
+  // Iterating over a Set also visits the items added during the loop.
   for (const effect of kept) for (const cause of causesOf.get(effect) ?? []) kept.add(cause)
   return indeterminate.filter((number) => kept.has(classes.of[number]!))
 }
@@ -177,16 +174,17 @@ const findTwins = (
 }
 
 /**
- * For rule R6 of the search, on states that only grow, such as lists and appended strings: until the next operation that forgets
- * the state (a put), the state must be a prefix of what the next read returned. That holds once all forgetting operations that
- * were invoked before the read completed have taken effect, so these are counted.
+ * Tables for rule R6 of the search, for states that only grow, such as lists and appended strings. The current state must be
+ * a prefix of the next read's result, unless an operation that resets ("forgets") the state, such as a put, can still come
+ * first. The tables count the resets, so the search can tell when all resets invoked before the read completed have taken
+ * effect.
  */
 export interface LookAhead {
-  /** For each rank, the first rank from there on that is a pure operation; or the number of ranks. */
+  /** By rank: the first pure operation at or after that rank, or the number of ranks if there is none. */
   readonly read: Int32Array
-  /** For each rank, how many operations that forget the state began before it ended. */
+  /** By rank: how many resets were invoked before the operation completed. */
   readonly forgetting: Int32Array
-  /** For each rank, how many of lower rank forget the state. */
+  /** By rank: how many resets have a lower rank. */
   readonly forgotten: Int32Array
   readonly forgetful: Uint8Array
 }

@@ -24,7 +24,7 @@ const none: Rules = {
   valuesAfter: Number.POSITIVE_INFINITY,
 }
 
-/** The orders found, or undefined where there is none. */
+/** Returns a linearization of each key, or undefined if a key has none. */
 const search = <S, O>(history: History, model: Model<S, O>, rules: Rules) => {
   const orders = []
   for (const part of splitIntoParts(history, model)) {
@@ -36,7 +36,7 @@ const search = <S, O>(history: History, model: Model<S, O>, rules: Rules) => {
   return orders
 }
 
-describe('the search with all rules from the first step, or with none', () => {
+describe('the search, with all pruning rules on from the start or all off,', () => {
   const histories: Record<string, fc.Arbitrary<History>> = {
     registers: randomHistories(registerSubject as Subject<unknown>, 7),
     'compare-and-set': randomHistories(casSubject as Subject<unknown>, 7),
@@ -44,7 +44,7 @@ describe('the search with all rules from the first step, or with none', () => {
     'key-value stores': randomHistories(kvSubject as Subject<unknown>, 6),
   }
   for (const [name, arbitrary] of Object.entries(histories))
-    test(`agrees with the definition on ${name}, and its orders hold`, () => {
+    test(`agrees with brute force on ${name}, and finds valid linearizations`, () => {
       const model: Model = name.startsWith('key') ? kvSubject.model : (casRegister as Model)
       const seen = { true: 0, false: 0 }
       fc.assert(
@@ -61,7 +61,7 @@ describe('the search with all rules from the first step, or with none', () => {
     })
 })
 
-describe('a write is not taken for blind', () => {
+describe('rule R7 does not hide a write', () => {
   const right: Record<string, readonly string[]> = {
     'while a read of it is open': [
       ...['0 invoke write 0', '1 invoke write 1', '2 invoke read', '2 ok read 0'],
@@ -80,7 +80,7 @@ describe('a write is not taken for blind', () => {
     test(claim, () => expect(search(lines(...text), casRegister, atOnce)).toBeDefined())
 })
 
-test('blind writes that nobody sees cost one configuration each, not their permutations', () => {
+test('unobserved blind writes do not blow up the search: 100,000 configurations suffice for a long history', () => {
   const history = longHistory(3, 3000, 40)
   const [part] = splitIntoParts(history, casRegister)
   const one = createSearch(createProblem(part!, casRegister))

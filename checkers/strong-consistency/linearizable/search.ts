@@ -1,20 +1,23 @@
 /**
- * Searches a part for a linearization: the algorithm of Wing and Gong (1993) with the memory of visited
- * configurations by Lowe ("Testing for linearizability", 2017), as in Porcupine. A configuration is (k, state,
- * mask, used): the first k returns have taken effect, and of the operations open at return k those in the mask;
- * their state; and the indeterminate operations that took effect. The stack is an array, so deep searches
- * cannot overflow.
+ * Searches for a linearization of one part, depth first, skipping configurations that it has already visited.
  *
- * These rules skip configurations; each keeps at least one linearization if there is one:
- * R1 A pure operation that is open and possible takes effect at once.
- * R2 Of the open operations of one class only the one that returns first is tried: equal operations can be
- *    swapped.
- * R3 Indeterminate operations are tried last, after completed ones of their class, in the order of their
- *    invocations.
- * R4 A configuration that used fewer indeterminate operations is at least as good (memo.ts).
- * R5 The operation after an indeterminate one must need it: otherwise the order without it is tried anyway.
- * R6 looks ahead in states that grow (search-plan.ts).
- * R7 and R8 are for registers, in long searches (register-values.ts).
+ * A configuration is (k, state, mask, used): the first k operations to return have taken effect, `mask` marks the operations
+ * open at return k that have too, `state` is the model's state, and `used` marks the indeterminate operations applied so
+ * far. Each step applies one open operation. Example: write 1 and write 2 overlap, then a read returns 1. The order 1, 2
+ * gets stuck at the read, so the search backtracks and finds 2, 1.
+ *
+ * These rules prune the search. Each keeps at least one linearization, if any exists:
+ * R1 Apply an open pure operation, such as a read, as soon as the state allows it.
+ * R2 Among identical open operations, try only the first to return, because they are interchangeable.
+ * R3 Try indeterminate operations last, in invocation order, and only after identical completed operations.
+ * R4 Skip a configuration that was already reached with a subset of its indeterminate operations (memo.ts).
+ * R5 The step after an indeterminate operation must depend on it; the order without it is tried anyway.
+ * R6 Skip a growing state that cannot lead to the next read (search-plan.ts).
+ * R7 and R8 apply to registers, in long searches (register-values.ts).
+ *
+ * Cost: up to n × states × 2^(concurrency + indeterminate operations) configurations. The stack is an array, so deep
+ * searches cannot overflow. Source: Wing and Gong (1993) with the memoization of Lowe ("Testing for linearizability", 2017),
+ * as in Porcupine.
  */
 import { doubled } from '../../core/history/typed-arrays.ts'
 import { ASTRAY, IMPOSSIBLE, type Machine } from './machine.ts'
@@ -24,13 +27,13 @@ import type { SearchPlan } from './search-plan.ts'
 
 export type Outcome = 'linearizable' | 'violation' | 'undecided'
 
-/** The rules that are on. Benchmarks and tests switch some off. */
+/** Which pruning rules are enabled. Benchmarks and tests turn some off. */
 export interface Rules {
   readonly pureFirst: boolean
   readonly twins: boolean
   readonly needed: boolean
   readonly lookAhead: boolean
-  /** After how many configurations R7 and R8 begin. */
+  /** R7 and R8 start after this many configurations. */
   readonly valuesAfter: number
 }
 export const allRules: Rules = {
@@ -43,7 +46,7 @@ export const allRules: Rules = {
 
 /** A frame of the stack: [cursor, before, k, state, mask…, used…]. */
 const CURSOR = 0
-/** The state before the indeterminate operation that just took effect, while R5 needs it; else -1. */
+/** For R5: the state before the indeterminate operation that was just applied, or -1. */
 const BEFORE = 1
 const K = 2
 const STATE = 3
@@ -51,7 +54,7 @@ const MASK = 4
 
 export class Search {
   configurations = 0
-  /** The first return that no order passed so far. */
+  /** The first return that no order has got past so far. */
   deepest = 0
   private readonly used: number
   private readonly stride: number
@@ -85,8 +88,8 @@ export class Search {
   }
 
   /**
-   * After `linearizable`: the numbers of the operations that took effect, in a legal order. One step may do
-   * several operations: blind writes come before the chosen operation, pure ones after it.
+   * Returns the linearization as operation numbers, once the outcome is `linearizable`. One step may apply several
+   * operations: blind writes (R7) go before the chosen operation, and pure operations (R1) after it.
    */
   order(): number[] {
     const { plan, stride, stack } = this
@@ -110,7 +113,7 @@ export class Search {
     return cursor < completed ? open[offset[k]! + cursor]! : required + cursor - completed
   }
 
-  /** The ranks done in the frame at `base` and not in the frame before it. */
+  /** Returns the ranks that are applied in the frame at `base` but not in its parent. */
   private doneSince(base: number): number[] {
     const { offset, open, required } = this.plan
     const { stack, stride } = this
@@ -126,7 +129,7 @@ export class Search {
       : ranks.filter((rank) => !(this.isOpen(from, rank) && this.done(before, rank)))
   }
 
-  /** Continues for about this many configurations, fewer if each has very many candidates. */
+  /** Explores about this many more configurations, or fewer if each has very many candidates. */
   run(configurations: number): Outcome {
     const until = this.configurations + configurations
     const patience = this.examined + configurations * 256
@@ -143,7 +146,7 @@ export class Search {
     return this.outcome
   }
 
-  /** Visits the next configuration below the top of the stack that is not known to be dead. */
+  /** Pushes the next child of the top frame that is not known to be dead. @returns false if there is none */
   private descend(): boolean {
     const { plan, machine, stride } = this
     const base = this.depth * stride
@@ -223,7 +226,7 @@ export class Search {
     return this.arrive(to, optional < 0 || !this.rules.needed ? -1 : state)
   }
 
-  /** Marks a completed operation as done, and by R7 the blind writes that it overwrites. */
+  /** Marks a completed operation as applied, along with the blind writes that it hides (R7). */
   private complete(base: number, op: number): void {
     this.mark(base, op)
     const { values, plan } = this
@@ -260,7 +263,7 @@ export class Search {
     )
   }
 
-  /** R8: whether an operation overwrites a value that a remaining one must still see. */
+  /** R8: whether `op` overwrites a value that a remaining operation must observe and that nothing can install again. */
   private strands(base: number, op: number, state: number): boolean {
     const { values } = this
     if (values === undefined) return false
@@ -278,7 +281,7 @@ export class Search {
     this.stack[base + MASK + (slot >>> 5)]! |= 1 << (slot & 31)
   }
 
-  /** Completes the configuration at `base` by R1 and by passing returns. @returns false if it is dead */
+  /** Settles the new configuration at `base` and pushes it. @returns false if it is dead */
   private arrive(base: number, before: number): boolean {
     this.configurations++
     const { stack } = this
@@ -314,7 +317,7 @@ export class Search {
     return undone === 0 || undone === this.forgettingDone(base, k) ? read : -1
   }
 
-  /** How many operations open at return k forget the state and are done. */
+  /** Counts the applied operations that are open at return k and reset the state. */
   private forgettingDone(base: number, k: number): number {
     const { ahead, offset, open, cls } = this.plan
     let done = 0
@@ -329,7 +332,7 @@ export class Search {
     return rank >= k && this.plan.since[rank]! <= k
   }
 
-  /** Applies possible pure operations and passes returns of done ones. @returns whether it applied a pure one */
+  /** Applies R1 and advances k past applied operations. @returns whether it applied a pure operation */
   private settle(base: number): boolean {
     const { plan, machine, stack } = this
     const state = stack[base + STATE]!

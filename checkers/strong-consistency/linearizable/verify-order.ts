@@ -1,7 +1,6 @@
 /**
- * Verifies linearizations by the definition: an order holds every completed operation of its key, none twice,
- * respects real time, and the model allows every step. Shares no code with the algorithms that find such
- * orders.
+ * Verifies a linearization against the definition: it contains every completed operation of its key, contains no operation
+ * twice, respects real time, and the model allows every step. Shares no code with the algorithms that find linearizations.
  */
 import type { History, Key } from '../../core/history/history.ts'
 import { getObjectModel, type Model, type Part } from '../../core/model.ts'
@@ -13,10 +12,7 @@ export interface Order {
   readonly ops: readonly number[]
 }
 
-/**
- * An error message, or undefined if the orders are linearizations of the history. O(operations). @throws
- * NotInModel
- */
+/** Returns an error message, or undefined if the orders are linearizations of the history. O(operations). @throws NotInModel */
 export const findOrderError = <S, O>(
   history: History,
   model: Model<S, O>,

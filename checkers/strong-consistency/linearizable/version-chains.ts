@@ -1,7 +1,7 @@
 /**
- * The versions of registers whose installed values never repeat: the writer of each, the compare-and-set that
- * replaced it, and of its readers the first completion and the last invocation. Operations of unknown outcome
- * count if an operation that took effect saw the version that they installed.
+ * Indexes the versions of registers whose written values are unique. For each version it records the writer, the
+ * compare-and-set that replaced it, and its readers' earliest completion and latest invocation. An operation of unknown
+ * outcome counts only if an operation that took effect saw its version.
  */
 import type { Limits } from '../../core/checker.ts'
 import { INVOKE, NONE } from '../../core/history/history.ts'
@@ -10,13 +10,13 @@ import { NEVER } from '../../shared/part.ts'
 import type { Registers } from '../../shared/registers/registers.ts'
 import { binarySearch } from '../../shared/sorting.ts'
 
-/** Operations of one key that cannot all be right, by number. */
+/** The numbers of operations on one key that contradict each other. */
 export interface Contradiction {
   readonly key: number
   readonly ops: readonly number[]
 }
 
-/** Limits are checked when these bits of a running number are zero. */
+/** Loops check the limits whenever these bits of their counter are zero. */
 export const POLL_MASK = 0xffff
 
 export class VersionChains {
@@ -24,12 +24,12 @@ export class VersionChains {
   readonly producer: Int32Array
   /** By version: the compare-and-set that replaced it, or NONE. */
   readonly consumer: Int32Array
-  /** By version: the first completion of its readers, or NEVER, and their last invocation, or NONE. */
+  /** By version: its readers' earliest completion (or NEVER) and latest invocation (or NONE). */
   readonly firstEnd: Int32Array
   readonly lastStart: Int32Array
   /** Indeterminate operations that took effect, each with an operation that saw its version. */
   readonly happened = new Map<number, number>()
-  /** By key: 1 if a value was installed twice, or the initial one again. */
+  /** By key: 1 if a value was installed twice, or the initial value was written. */
   readonly repeats: Uint8Array
   /** By key: 1 while its values do not repeat and no contradiction was found. */
   private readonly open: Uint8Array
@@ -73,9 +73,9 @@ export class VersionChains {
   }
 
   /**
-   * Records the first contradiction of an open key.
+   * Records a contradiction, unless the key already has one or its values repeat.
    *
-   * @param positions of invocations or completions of the operations; NONE for the initial value
+   * @param positions an invocation or completion of each operation involved; NONE stands for the initial value
    */
   contradict(key: number, positions: readonly number[]): void {
     if (!this.isOpen(key)) return
@@ -127,7 +127,7 @@ export class VersionChains {
     }
   }
 
-  /** Marks the indeterminate writers of what an operation saw, and of what these saw, as happened. */
+  /** Marks the indeterminate write that `seer` observed as having happened, and follows indeterminate compare-and-sets back. */
   private follow(seer: number): void {
     const { start, end, observed, versions } = this.registers
     for (let op = seer; observed[op] !== NONE; ) {

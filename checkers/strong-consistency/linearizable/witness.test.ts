@@ -24,7 +24,7 @@ const subjects: Record<
   'key-value stores': { model: kvSubject.model, histories: randomHistories(kvSubject, 6) },
 }
 
-/** The operations of a key that began by then, without completions since and what failed since. */
+/** Truncates a key's history at event `until`. Operations that complete later become pending, or are dropped if they fail. */
 const known = (history: History, key: Key | undefined, until: number): History => {
   const operations = [...history.operations()].filter(
     ({ invoke, completion, outcome }) =>
@@ -40,7 +40,7 @@ const known = (history: History, key: Key | undefined, until: number): History =
 
 describe('a witness', () => {
   for (const [name, { model, histories }] of Object.entries(subjects))
-    test(`is found exactly for the right histories of ${name}`, () => {
+    test(`agrees with the checker on histories of ${name}, and locates the first impossible completion`, () => {
       const seen = { true: 0, false: 0 }
       fc.assert(
         fc.property(histories, (history) => {
@@ -50,7 +50,7 @@ describe('a witness', () => {
           if (found.valid !== false) return
           const { ops, stuck, pending } = found.partial
           expect(pending).toContain(stuck)
-          // What had completed before the one that is stuck is linearizable, and with it is not.
+          // The history is linearizable up to just before the stuck operation completes, but not including that completion.
           const end = history.columns.partner[history.columns.index.indexOf(stuck)]!
           const before = known(history, found.partial.key, end - 1)
           const until = known(history, found.partial.key, end)
@@ -62,7 +62,7 @@ describe('a witness', () => {
       expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20)
     })
 
-  test('of a long history of unique values holds all of its operations', () => {
+  test('for a long history with unique values contains every operation', () => {
     const history = longHistory(5, 20_000)
     const found = findWitness(history, casRegister, unlimited)
     if (found.valid !== true) throw new Error('not found')
@@ -70,7 +70,7 @@ describe('a witness', () => {
   })
 })
 
-describe('the replay refuses', () => {
+describe('findOrderError rejects', () => {
   const history = lines('0 invoke write 1', '0 ok write 1', '1 invoke read', '1 ok read 1')
   const wrong: Record<string, readonly [readonly number[], string]> = {
     'what the model does not allow': [[2, 0], 'operation 2 is not possible where it stands'],
@@ -85,7 +85,7 @@ describe('the replay refuses', () => {
       expect(findOrderError(history, casRegister, [{ key: undefined, ops }])).toBe(says),
     )
 
-  test('an order against real time', () => {
+  test('an order that violates real time', () => {
     const twice = lines('0 invoke write 1', '0 ok write 1', '1 invoke write 2', '1 ok write 2')
     expect(findOrderError(twice, casRegister, [{ key: undefined, ops: [2, 0] }])).toBe(
       'operation 0 was over before one in front of it began',

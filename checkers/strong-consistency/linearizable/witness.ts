@@ -1,4 +1,4 @@
-/** Finds a linearization of each key, or of a violating key the longest prefix that can be linearized. */
+/** Finds a linearization of each key or, if a key violates the model, its longest linearizable prefix. */
 import type { Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { type Model, NotInModel, type RegisterSettings } from '../../core/model.ts'
@@ -18,8 +18,8 @@ export type Witness =
   | { readonly valid: 'unknown'; readonly reason: string }
 
 /**
- * The orders are verified by verify-order.ts. O(operations) for registers whose values never repeat, without
- * failed compare-and-sets that do not tell what they saw; otherwise a search.
+ * Every order is verified by verify-order.ts. Takes O(operations) for registers whose values are unique and whose failed
+ * compare-and-sets report the value they saw; other histories need a search.
  */
 export const findWitness = <S, O>(
   history: History,
@@ -51,7 +51,7 @@ export const findWitness = <S, O>(
   }
 }
 
-/** The orders of the keys that blocks decide, and the problems of the others. */
+/** Returns orders for the keys that blocks can decide, and search problems for the other keys. */
 const orderRegisters = <S, O>(
   history: History,
   model: Model<S, O>,

@@ -1,7 +1,7 @@
 /**
- * Linearizability of the writes of registers, for systems whose reads may return any earlier state. Two
- * compare-and-sets that replace the same value break it, and so does one that succeeds on a value which an acknowledged
- * write had replaced. A failed compare-and-set is a read.
+ * Checks that the writes to registers are linearizable, for systems that allow stale reads. Violations include two
+ * compare-and-sets that replace the same value, and a compare-and-set that succeeds on a value that an acknowledged write
+ * had already replaced. A failed compare-and-set counts as a read, so it is ignored.
  */
 import type { Checker } from '../../core/checker.ts'
 import { FAIL, INVOKE, NEMESIS, NONE } from '../../core/history/history.ts'

@@ -1,7 +1,7 @@
 /**
- * A graph of what must come before what. Its nodes are the operations and the close of each block, which follows
- * all operations of the block. Base edges follow from the history. "Block A before block B" is an edge from the
- * close of A to the head of B; such edges are added, and removed last in, first out.
+ * The precedence graph for sequential consistency. It has a node for each operation, and a "close" node for each block that
+ * follows all of the block's operations. Base edges come directly from the history. "Block A precedes block B" is an edge
+ * from A's close to B's head (its write). These edges are added during the search and removed in reverse order.
  */
 import { NONE } from '../../core/history/history.ts'
 import { doubled } from '../../core/history/typed-arrays.ts'
@@ -13,15 +13,15 @@ export class BlockGraph {
   readonly nodes: number
   /** Number of edges that were added. */
   added = 0
-  /** The blocks of each added edge. */
+  /** By added edge: its source and target blocks. */
   before: Int32Array = new Int32Array(1024)
   after: Int32Array = new Int32Array(1024)
-  /** An added edge follows from the history and edges with smaller stamps. */
+  /** By added edge: a logical time. An inferred edge depends only on the history and on edges with smaller stamps. */
   stamp: Int32Array = new Int32Array(1024)
   /** Base edges of a node: `to[offset[node] … offset[node + 1] - 1]`. */
   readonly offset: Int32Array
   readonly to: Int32Array
-  /** By block: the last edge added out of it. By edge: the one added out of its block before it. */
+  /** Linked lists of added edges: `lastOut` is each block's newest outgoing edge, and `previousOut` links to the next older. */
   readonly lastOut: Int32Array
   previousOut: Int32Array = new Int32Array(1024)
   /** The same for edges into a node or block. */
@@ -58,7 +58,7 @@ export class BlockGraph {
     return this.blocks.block.length + block
   }
 
-  /** Adds that block `before` precedes block `after`, which has a head. */
+  /** Adds an edge from block `before` to block `after`, which must have a head. */
   add(before: number, after: number, stamp: number): void {
     if (this.added === this.before.length) this.grow()
     const edge = this.added++
@@ -105,8 +105,8 @@ export class BlockGraph {
   }
 
   /**
-   * The shortest path of at least one edge from some nodes to a wanted one, over edges with stamps smaller than
-   * `stamp`.
+   * Finds a shortest nonempty path from any node in `from` to a wanted node. Uses base edges, and added edges with stamps
+   * smaller than `stamp`.
    */
   path(
     from: readonly number[],
@@ -136,7 +136,7 @@ export class BlockGraph {
     return way.reverse()
   }
 
-  /** The added edges along a path, the oldest if there are several. */
+  /** Returns the added edges along a path. Of parallel edges it picks the oldest. */
   along(nodes: readonly number[]): number[] {
     const edges: number[] = []
     for (let at = 0; at + 1 < nodes.length; at++) {
@@ -178,7 +178,7 @@ const listBaseEdges = ({
   }
   for (let at = 1; at < chains.op.length; at++)
     if (chains.place[chains.op[at]!]! > 0) add(chains.op[at - 1]!, chains.op[at]!)
-  // Two compare-and-sets that took the same value are a violation whether or not there is a third.
+  // Two compare-and-sets that replace the same value are already a violation, so there is no need to track a third.
   const takers = [0, 1].map(() => new Int32Array(versions.size).fill(NONE))
   for (let op = 0; op < size; op++) {
     const version = observed[op]!

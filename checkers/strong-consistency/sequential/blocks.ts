@@ -1,9 +1,9 @@
 /**
- * Splits a history of registers into blocks, if every value of a key is installed once: a write, the reads of its
- * value, the compare-and-set that replaced it, and so on. In a legal order no other write of the key comes between
- * them. The first block of a key begins with the initial value.
+ * Splits a register history with unique values into blocks. A block is a write, the reads of its value, the compare-and-set
+ * that replaced it, and so on. In a legal order, no other write to the key falls inside a block. Each key's first block
+ * starts with the initial value.
  *
- * Operations of unknown outcome count if a counted operation observed what they installed.
+ * An operation of unknown outcome counts only if a counted operation observed its value.
  */
 import { type Key, NONE } from '../../core/history/history.ts'
 import { numberFor } from '../../core/maps.ts'
@@ -14,7 +14,7 @@ import { bucketSort } from '../../shared/sorting.ts'
 export interface RegisterBlocks {
   readonly registers: Registers
   readonly counts: Uint8Array
-  /** By operation of unknown outcome that counts: an operation that observed its value. */
+  /** For each counted operation of unknown outcome: an operation that observed its value. */
   readonly shownBy: Int32Array
   /** By operation: the version that it installed, or NONE. */
   readonly installed: Int32Array
@@ -32,20 +32,17 @@ export interface RegisterBlocks {
   readonly chains: ProcessChains
 }
 
-/**
- * The operations that count, by process: `op[offset[c] … offset[c + 1] - 1]` are those of chain c in program
- * order.
- */
+/** The counted operations of each process (chain). `op[offset[c] … offset[c + 1] - 1]` lists chain c in program order. */
 export interface ProcessChains {
   readonly size: number
   readonly offset: Int32Array
   readonly op: Int32Array
-  /** By operation: its chain, and its place in the chain. */
+  /** By operation: its chain, and its index in that chain. */
   readonly of: Int32Array
   readonly place: Int32Array
 }
 
-/** The operation that installed each version, or the reason if one was installed twice. O(n). */
+/** Returns the operation that installed each version, or a message if a value was installed twice. O(n). */
 export const findProducers = (registers: Registers): Int32Array | string => {
   const { size, observed, installed, versions } = registers
   const producer = new Int32Array(versions.size).fill(NONE)
@@ -81,7 +78,7 @@ export const createBlocks = (registers: Registers, producer: Int32Array): Regist
   for (let initial = 0; initial < versions.keys; initial++) open(NONE, initial)
   const blockOf = new Int32Array(versions.size).fill(NONE)
   for (let initial = 0; initial < versions.keys; initial++) blockOf[initial] = initial
-  // Follows the compare-and-sets back to the write, and gives all of them its block.
+  // Follows a chain of compare-and-sets back to its write, and assigns the whole chain to that write's block.
   const resolve = (version: number): number => {
     const walked: number[] = []
     let at = version
@@ -92,7 +89,7 @@ export const createBlocks = (registers: Registers, producer: Int32Array): Regist
       if (from === NONE) break
       at = from
     }
-    // Compare-and-sets that installed the versions of each other have no head; they form a cycle.
+    // Compare-and-sets that each expect another's value form a cycle, which becomes a block without a head.
     const known = blockOf[at]!
     const block = known >= 0 ? known : open(producer[at]!, versions.key(at))
     for (const one of walked) blockOf[one] = block

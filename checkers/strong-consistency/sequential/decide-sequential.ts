@@ -1,6 +1,6 @@
 /**
- * Decides whether a history is sequentially consistent: by blocks if the model is a register and its values are
- * unique, else by search.
+ * Decides whether a history is sequentially consistent. Registers with unique values are decided by ordering their blocks;
+ * everything else needs a search.
  */
 import type { Limits, Stats } from '../../core/checker.ts'
 import { type History, NONE } from '../../core/history/history.ts'
@@ -26,7 +26,7 @@ export type SequentialOutcome =
 export interface Contradiction {
   /** Positions of the invocations that contradict each other, ascending. */
   readonly core: readonly number[]
-  /** Present if the order of blocks contradicts itself. */
+  /** Set if the contradiction was found by ordering blocks. */
   readonly refuted?: { readonly refutation: Refutation; readonly blocks: RegisterBlocks }
 }
 
@@ -64,8 +64,8 @@ export const decideByBlocks = (all: Registers, limits: Limits): SequentialOutcom
 }
 
 /**
- * Adds the operations that installed what the others observed, and those that show unknown outcomes to have
- * happened.
+ * Adds, transitively, the writes that the operations observed and the operations that prove that an indeterminate operation
+ * took effect.
  */
 const addSources = (blocks: RegisterBlocks, ops: ReadonlySet<number>): ReadonlySet<number> => {
   const { producer, shownBy, registers: all } = blocks
@@ -98,10 +98,10 @@ export const decideSequential = <S, O>(
   return new SearchTurns(createProgram(history, model), limits, why).run()
 }
 
-/** How often the search for a linearization may check its limits: about ten seconds. */
+/** Budget for the linearizability shortcut, counted in limit checks: about ten seconds. */
 const LINEARIZABLE_POLLS = 1000
 
-/** The same limits, which also end after a number of checks. */
+/** Wraps `limits` so that they are also exceeded after `polls` checks. */
 export const limitPolls = (limits: Limits, polls: number): Limits => {
   let left = polls
   return {
@@ -109,7 +109,10 @@ export const limitPolls = (limits: Limits, polls: number): Limits => {
   }
 }
 
-/** Searches each object alone, which may refute, and all together, with growing budgets. */
+/**
+ * Alternates between searching each object alone and all objects together, with growing budgets. A search of one object can
+ * find a violation cheaply, but only the joint search can show that the history is valid.
+ */
 export class SearchTurns<S, O> {
   private readonly whole: SequentialSearch<S, O>
   private alone: { readonly part: number; readonly search: SequentialSearch<S, O> }[]
@@ -145,8 +148,8 @@ export class SearchTurns<S, O> {
   }
 
   /**
-   * Looks briefly for an order with few operations of unknown outcome. After a wrong choice, the whole search tries
-   * every subset of them before it goes back. An order that is found is legal; finding none proves nothing.
+   * Runs short searches that use at most 0, 1 or 2 operations of unknown outcome. After a wrong choice, the full search
+   * tries every subset of those operations before it backtracks. Any order found here is legal; finding none proves nothing.
    */
   private findsFrugalOrder(): boolean {
     if (!this.program.end.includes(NEVER)) return false
@@ -186,10 +189,10 @@ export class SearchTurns<S, O> {
 const STEP = 1024
 
 /**
- * Whether an order holds every completed operation once, keeps program order, and each operation observes what
- * the one before it left. O(n).
+ * Whether the order contains every completed operation once, respects program order, and has each operation observe the
+ * current value of its key. O(n).
  *
- * @param order numbers of operations; numbers beyond the last operation are ignored
+ * @param order operation numbers; larger numbers (close nodes) are ignored
  */
 export const isLegalOrder = (registers: Registers, order: Int32Array): boolean => {
   const { size, key, process, observed, installed, end, versions, differs } = registers

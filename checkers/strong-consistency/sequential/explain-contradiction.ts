@@ -45,7 +45,7 @@ const formatCycle = (cycle: readonly Edge[]): string => {
   return `${shown.join('; ')}${more > 0 ? `; and ${more} more steps` : ''}; so each would come before itself`
 }
 
-/** The name in the literature, decided by the proof alone. */
+/** Returns the anomaly's name in the literature, based only on the proof. */
 const nameAnomaly = <S, O>(program: Program<S, O>, edges: ExplainedEdges | undefined): string => {
   if (edges?.cycle.length === 2 && edges.cycle.every(({ relation }) => relation === 'rw'))
     return 'lost-update'
@@ -57,7 +57,7 @@ const nameAnomaly = <S, O>(program: Program<S, O>, edges: ExplainedEdges | undef
 
 interface ExplainedEdges {
   readonly cycle: readonly Edge[]
-  /** The cycle first, then what its edges follow from. */
+  /** The edges of the cycle, followed by the edges that justify them. */
   readonly all: readonly Edge[]
 }
 
@@ -131,7 +131,7 @@ class EdgeFormatter<S, O> {
     return { cycle: edges[0]!.slice(0, cycle!.length), all: edges.flat() }
   }
 
-  /** The pairs of operations along a path, without closes and without intermediate operations of one process. */
+  /** Turns a path into pairs of operations, skipping close nodes and merging consecutive steps within one process. */
   private merged(nodes: readonly number[], cycle: boolean): [number, number][] {
     const operations = this.blocks.block.length
     let ops = nodes.filter((node) => node < operations)
@@ -147,7 +147,7 @@ class EdgeFormatter<S, O> {
     return stops.slice(1).map((to, at) => [stops[at]!, to])
   }
 
-  /** The same cycle, from an operation whose predecessor is of another process. */
+  /** Rotates the cycle to start at an operation whose predecessor belongs to another process. */
   private rotated(ops: readonly number[]): number[] {
     const { of } = this.blocks.chains
     const begin = ops.findIndex((op, at) => of[op] !== of[ops.at(at - 1)!])

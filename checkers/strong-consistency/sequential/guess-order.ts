@@ -5,10 +5,10 @@ import type { BlockGraph } from './block-graph.ts'
 import type { RegisterBlocks } from './blocks.ts'
 
 /**
- * The blocks in the order of real time, which is right if the history is linearizable. The zone of a block
- * (Gibbons and Korach, 1997) lasts from the first completion of its operations to their last invocation. Such
- * zones do not overlap and keep their order. A zone that ends before it begins is placed where it ends, or
- * after the zone that contains it.
+ * Orders the blocks by real time, which gives a legal order if the history is linearizable. A block's zone (Gibbons and
+ * Korach, 1997) runs from its earliest completion to its latest invocation. In a linearizable history the forward zones of a
+ * key do not overlap, so they keep their order. A backward zone, which ends before it begins, is placed at its latest
+ * invocation, or after the forward zone that contains that point.
  */
 export const orderByRealTime = (blocks: RegisterBlocks): Int32Array => {
   const { registers, block, counts, size, keys, key } = blocks

@@ -1,14 +1,13 @@
 /**
- * Sequential consistency (Lamport 1979): one order of all operations of all keys keeps the program order of
- * each process, and the model allows it. Real time does not matter. Keys cannot be checked separately: each may
- * have an order that contradicts the others.
+ * Checks sequential consistency (Lamport 1979): there is a total order of all operations that respects each process's
+ * program order and that the model allows. Real time does not matter. Keys cannot be checked separately, because each key
+ * may have a legal order while no combined order exists.
  *
- * An operation of unknown outcome is the last of its process. It may take effect anywhere after the earlier
- * operations of its process, or never.
+ * An operation of unknown outcome is the last of its process. It may take effect anywhere after that process's earlier
+ * operations, or never.
  *
- * Registers with unique values are decided by the order of their blocks (`order-blocks.ts`). Other
- * histories are valid if they are linearizable, and searched otherwise (`search.ts`). Both problems
- * are NP-complete, so the verdict may be `unknown`.
+ * Registers with unique values are decided by ordering their blocks (`order-blocks.ts`). Any other history is valid if it is
+ * linearizable, and otherwise needs a search (`search.ts`). Both problems are NP-complete, so the verdict may be `unknown`.
  */
 import type { Anomaly, Checker, CheckerPlugin, Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -33,7 +32,7 @@ export const sequential =
       return { valid: false, anomalies: [told(first), ...rest.map(told)], stats }
     })
 
-/** Minimizes a contradiction and decides it again, for the reason of what is left. */
+/** Minimizes a contradiction, then checks the minimized history again to get the cycle that explains it. */
 const proveContradiction = <S, O>(
   history: History,
   model: Model<S, O>,

@@ -1,6 +1,6 @@
 /**
- * Reduces contradicting operations to a minimal set that still contradicts. An operation is removed with
- * everything that it may explain, so that the rest does not violate the model only because it is incomplete.
+ * Shrinks a contradiction to a minimal set of operations. Each operation is dropped together with everything that it may
+ * explain; otherwise dropping a write would make a correct read look wrong.
  */
 import type { Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -11,10 +11,10 @@ import { registers } from '../../shared/registers/registers.ts'
 import { decideByBlocks, limitPolls, SearchTurns } from './decide-sequential.ts'
 import { createProgram, Dependents } from './program.ts'
 
-/** How often one attempt may check the limits. */
+/** Budget for checking one candidate, counted in limit checks. */
 const PATIENCE = 64
 
-/** Positions of the remaining invocations, ascending. Beyond the limits the set is not minimal. */
+/** Returns the positions of the remaining invocations, ascending. If the limits are reached, the result may not be minimal. */
 export const minimizeContradiction = <S, O>(
   history: History,
   model: Model<S, O>,

@@ -1,7 +1,16 @@
 /**
- * Decides whether a history of registers with unique values is sequentially consistent: guesses the order of the
- * blocks by real time, adds all edges that must hold (saturate.ts), and tries the remaining pairs of blocks both
- * ways, with conflict-directed backjumping (Prosser 1993). The problem is NP-complete (Gibbons and Korach, 1997).
+ * Decides whether a register history with unique values is sequentially consistent.
+ *
+ * The history is consistent if each key's blocks (blocks.ts) can be ordered so that the precedence graph (block-graph.ts)
+ * has no cycle. First try real-time order, which works for linearizable histories. Otherwise add the edges that every legal
+ * order must have (saturate.ts) and guess again. If the guesses still fail, branch on the order of the conflicting pairs of
+ * blocks, as a SAT solver would. On a cycle, jump back to the latest decision that it depends on and reverse that decision.
+ *
+ * Example: process 1 writes x and then reads y as nil; process 2 writes y and then reads x as nil. Each read is in its key's
+ * initial block, so it precedes the other process's write. With program order that is a cycle, and no branching is needed.
+ *
+ * Cost: exponential in the worst case; the problem is NP-complete (Gibbons and Korach, 1997).
+ * Source: conflict-directed backjumping is from Prosser (1993).
  */
 import type { Limits } from '../../core/checker.ts'
 import { NONE } from '../../core/history/history.ts'
@@ -13,33 +22,33 @@ import { addBlockOrder, getBlockOrder, getLatestMoments, orderByRealTime } from 
 import { Saturation } from './saturate.ts'
 import { sortTopologically, sortWithGuesses } from './topological-sort.ts'
 
-/** Two blocks of a key in an order. */
+/** An ordered pair of blocks of the same key. */
 type Pair = readonly [before: number, after: number]
 
 export interface Step {
-  /** The pair of blocks whose order follows from the nodes; undefined if these are a cycle. */
+  /** The block order that the path `nodes` proves; undefined if `nodes` is the cycle itself. */
   readonly claim: { readonly before: number; readonly after: number } | undefined
-  /** Nodes of the graph, each before the next. A cycle repeats its first node at the end. */
+  /** A path in the graph. A cycle repeats its first node at the end. */
   readonly nodes: readonly number[]
 }
 
 export interface Refutation {
-  /** The operations of all contradictions found, which contradict each other. */
+  /** The operations of all cycles found. Together they are not sequentially consistent. */
   readonly core: ReadonlySet<number>
   readonly steps: readonly Step[] | undefined
 }
 
-/** A decision for a pair of blocks. */
+/** One branching decision: the order of a pair of blocks. */
 interface Level {
   readonly before: number
   readonly after: number
   readonly kept: number
   edge: number
-  /** Once it is reversed: the decisions that led to the contradiction with it. */
+  /** Set once the decision has been reversed: the other decisions involved in the conflict of its first branch. */
   blamed: Set<number> | undefined
 }
 
-/** How often a guess is repaired before pairs are decided one by one. */
+/** How many times a guess is repaired before the search starts to branch. */
 const REPAIRS = 12
 
 export class BlockOrdering {
@@ -61,7 +70,7 @@ export class BlockOrdering {
     this.saturation = new Saturation(this.order, this.moments, limits)
   }
 
-  /** An order of all nodes, or why there is none. @throws OutOfLimits */
+  /** Returns a topological order of all nodes, or a proof that there is none. @throws OutOfLimits */
   run(): Int32Array | Refutation {
     const { saturation } = this
     checkLimits(this.limits, saturation.bytes)
@@ -82,7 +91,7 @@ export class BlockOrdering {
     }
   }
 
-  /** The order of blocks in a linearizable history, if it is one. */
+  /** Tries the blocks in real-time order, which succeeds if the history is linearizable. */
   private asRecorded(): Int32Array | undefined {
     const kept = this.order.added
     addBlockOrder(this.order, orderByRealTime(this.blocks), this.saturation.stamp)
@@ -92,8 +101,8 @@ export class BlockOrdering {
   }
 
   /**
-   * Guesses by real time, and again with the conflicting pairs reversed. @returns an order, or the conflicting
-   * pairs of the first guess
+   * Guesses an order close to real time, then retries with the conflicting pairs reversed.
+   * @returns an order, or the conflicting pairs of the first guess
    */
   private repair(): Int32Array | readonly Pair[] {
     const { order, saturation } = this
@@ -125,7 +134,7 @@ export class BlockOrdering {
     return outcome.map((edge) => [order.before[edge]!, order.after[edge]!])
   }
 
-  /** Decides the undecided pairs of a guess, each reversed first. */
+  /** Branches on each conflicting pair whose order is not yet forced, trying the reverse of the guess first. */
   private choose(pairs: readonly Pair[]): void {
     const { order } = this
     const isOpen = ([before, after]: Pair): boolean => {
@@ -148,7 +157,7 @@ export class BlockOrdering {
     this.order.add(before, after, this.saturation.stamp++)
   }
 
-  /** Reverses the last decision to blame. @returns false if none is left */
+  /** Backjumps to the latest decision involved in the conflict and reverses it. @returns false if none is left to reverse */
   private turn(used: Set<number>): boolean {
     const blamed = new Set(used)
     for (let top = this.levels.length - 1; top >= 0; top--) {
@@ -168,7 +177,7 @@ export class BlockOrdering {
     return false
   }
 
-  /** A cycle with everything that its edges follow from, and the decisions used. */
+  /** Traces a cycle back to the paths that justify its edges and the decisions that it depends on. */
   private explain(cycle: readonly number[]): {
     readonly used: Set<number>
     readonly steps: readonly Step[]

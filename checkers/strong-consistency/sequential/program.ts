@@ -1,6 +1,6 @@
 /**
- * A history as sequential consistency sees it: the operations of each process in program order, on independent
- * objects. Real time matters only for what the search tries first.
+ * A history in the form that sequential consistency needs: each process's operations in program order, on independent
+ * objects. Real time only affects which operation the search tries first.
  */
 import type { History, Key } from '../../core/history/history.ts'
 import { appendTo, numberFor } from '../../core/maps.ts'
@@ -48,7 +48,7 @@ export const createProgram = <S, O>(history: History, model: Model<S, O>): Progr
   return { model, ops, start, end, object: group, keys, classes, machines, chain, chains }
 }
 
-/** Finds what must be removed together with operations, so that a legal order stays legal. */
+/** Finds the operations that must be removed along with others for a legal order to stay legal. */
 export class Dependents<S, O> {
   private readonly effects: Effects<S, O>
   private readonly byClass = new Map<number, number[]>()
@@ -61,8 +61,8 @@ export class Dependents<S, O> {
   }
 
   /**
-   * The operations of `kept` that remain without `dropped` and everything that these may explain. An operation
-   * explains nothing of another object, and nothing that its process did before.
+   * Removes `dropped` from `kept`, along with everything that the dropped operations may explain. An operation cannot
+   * explain an operation on another object, or an earlier operation of its own process.
    */
   without(kept: readonly number[], dropped: readonly number[]): number[] {
     const { classes, object, chain } = this.program

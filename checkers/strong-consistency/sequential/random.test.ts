@@ -20,7 +20,7 @@ import { createProgram } from './program.ts'
 const seed = 20261121
 const runs = runsOf(1000)
 
-describe('the verdict is that of the definition', () => {
+describe('the verdict agrees with brute force or the general search', () => {
   const generators: Record<string, { histories: fc.Arbitrary<History>; model: Model }> = {
     'registers with unique values': {
       histories: weakHistories({ operations: 9, unique: true, indeterminate: 3, isTimeless: true }),
@@ -56,7 +56,7 @@ describe('the verdict is that of the definition', () => {
       expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 20)
     })
 
-  /** The proof violates; without any operation that explains no other one of it, it does not. */
+  /** Asserts that the proof is a violation, and stops being one without any operation that explains no other. */
   const minimal = (history: History, model: Model, ops: readonly number[]): void => {
     const proof = only(history, ops)
     expect(sequentialByForce(proof, model)).toBe(false)
@@ -76,7 +76,7 @@ describe('the verdict is that of the definition', () => {
     }
   }
 
-  test('on writes whose order only follows from all reads together', () => {
+  test('on writes whose order follows only from all reads together', () => {
     const seen = { true: 0, false: 0 }
     let decided = 0
     fc.assert(

@@ -1,9 +1,15 @@
 /**
- * Adds what every legal order must have: if an operation of block A must come before one of block B of the same
- * key, all of A must come before all of B (the saturation of Bouajjani, Enea and Hamza, POPL 2017, and Zennou et
- * al., CAV 2019, on blocks). A cycle refutes sequential consistency; the absence of one proves nothing.
+ * Infers orderings between blocks that every legal order must have, and adds them to the graph.
  *
- * Vector clocks tell which operations reach a node. They are computed for a few processes at a time.
+ * Blocks of one key cannot interleave. So if any operation of block A must precede any operation of block B on the same key,
+ * all of A precedes all of B. New edges create new paths, so the rule is applied in rounds. A cycle refutes sequential
+ * consistency; the absence of a cycle proves nothing.
+ *
+ * Example: process 1 reads x = 1 and then writes y = 1; process 2 reads y = 1 and then x = 2. A path leads from the first
+ * read of x to the second, so the block of x = 1 precedes the block of x = 2.
+ *
+ * Cost: reachability uses vector clocks. To bound memory, a round makes one pass over the graph for every 32 processes.
+ * Source: the saturation of Bouajjani, Enea and Hamza (POPL 2017) and Zennou et al. (CAV 2019), applied to blocks.
  */
 import type { Limits } from '../../core/checker.ts'
 import { NONE } from '../../core/history/history.ts'
@@ -15,7 +21,7 @@ import { sortTopologically } from './topological-sort.ts'
 
 const WIDTH = 32
 
-/** The least number of nodes to visit: all of a small history. */
+/** The minimum number of nodes that a pass visits, so that small histories are covered completely. */
 const LEAST_WINDOW = 8192
 
 export class Saturation {
@@ -48,8 +54,8 @@ export class Saturation {
   }
 
   /**
-   * Adds what follows at once, with stamp 0: the initial block of a key is its first, and blocks of a key that
-   * one process used come in this order.
+   * Adds the edges that need no inference, with stamp 0: a key's initial block comes first, and blocks of a key that one
+   * process accessed come in program order.
    */
   begin(): void {
     const { order } = this
@@ -90,7 +96,7 @@ export class Saturation {
     return this.order.added > before
   }
 
-  /** Computes the clocks of the processes from `chain` on for the nodes that they may change. */
+  /** Computes the vector clocks for `width` processes starting at `chain`, and adds the edges that they imply. */
   private pass(sorted: Int32Array, chain: number): void {
     const { order } = this
     const { blocks, offset, to, lastOut } = order
@@ -115,8 +121,8 @@ export class Saturation {
   }
 
   /**
-   * The ranks of the nodes to visit: from the first operation of the processes to as far again behind their
-   * last one. What is missed beyond is left to decisions.
+   * Returns the range of ranks to visit: the span of these processes' operations, then the same length again plus
+   * LEAST_WINDOW. Orderings missed beyond that range are left to the branching search.
    */
   private window(chain: number): readonly [number, number] {
     const { chains } = this.order.blocks
@@ -151,7 +157,7 @@ export class Saturation {
     }
   }
 
-  /** Adds edges from the blocks that reach this one, except those that follow from others. */
+  /** Adds an edge from each block of the same key that reaches `block`, unless other edges already imply it. */
   private conclude(block: number, lookUp: LookUp): void {
     const { order, clock, passed, width, rank } = this
     const { blocks } = order
@@ -177,7 +183,7 @@ export class Saturation {
     }
   }
 
-  /** Everything that precedes `before`, and it itself, precedes `block`. */
+  /** Records that `before`, and everything that precedes it, precedes `block`. */
   private join(block: number, before: number): void {
     const { passed, width } = this
     const target = block * width
@@ -187,7 +193,7 @@ export class Saturation {
   }
 }
 
-/** The last operation on a key among the first ones of a process, for a few processes. */
+/** An index over a group of processes, for finding a process's last operation on a key before a given point. */
 class LookUp {
   /** Operations of a process on a key are in bucket `column * keys + key`. */
   private readonly offset: Int32Array
@@ -211,7 +217,7 @@ class LookUp {
     this.ops = items.map((at) => all[at]!)
   }
 
-  /** The last operation on `key` among the first `count` of a process, or NONE. O(log n). */
+  /** Returns the last operation on `key` among a process's first `count` operations, or NONE. O(log n). */
   last(column: number, key: number, count: number): number {
     if (key >= this.keys) return NONE
     const { ops, offset } = this

@@ -1,8 +1,15 @@
 /**
- * Searches for one order of all operations that keeps program order and that the model allows, for any model. A
- * configuration is the progress of each process and the state of each object; visited ones are remembered, as
- * in Lowe 2017 and Wing and Gong 1993 for linearizability. A possible operation that changes no state is
- * applied at once. Operations that completed first are tried first.
+ * Searches for a total order of all operations that respects program order and that the model allows. Works for any model.
+ *
+ * The search interleaves the processes depth first and skips configurations that it has already visited. A configuration is
+ * the progress of each process and the state of each object. A pure operation, such as a read, is applied as soon as the
+ * state allows it. Other operations are tried in completion order.
+ *
+ * Example: process 1 writes 1, and process 2 later reads nil. The initial state allows the read, so it is applied first and
+ * the write follows.
+ *
+ * Cost: up to (operations per process + 1)^processes configurations for each combination of object states.
+ * Source: adapted from the linearizability search of Wing and Gong (1993) and Lowe (2017).
  */
 import { NEVER } from '../../shared/part.ts'
 import { IMPOSSIBLE } from '../linearizable/machine.ts'
@@ -14,9 +21,9 @@ export type Outcome = 'valid' | 'violation' | 'undecided'
 export class SequentialSearch<S, O> {
   configurations = 0
   deepest = 0
-  /** The operations done, in order: a legal order if the outcome is valid. */
+  /** The operations applied so far. This is a legal order if the outcome is `valid`. */
   readonly trail: number[] = []
-  /** By place in the trail: the process, and the state of the object before the operation. */
+  /** By index in the trail: the operation's process, and the previous state of its object. */
   private readonly chainOf: number[] = []
   private readonly previousState: number[] = []
   /** For each open choice: the length of the trail before it, and the rank of the operation tried last. */
@@ -35,8 +42,8 @@ export class SequentialSearch<S, O> {
 
   /**
    * @param wanted whether an operation takes part in the search
-   * @param maxIndeterminate no operation of unknown outcome is chosen once so many are done. With a limit, the outcome
-   *   `violation` proves nothing.
+   * @param maxIndeterminate the maximum number of operations of unknown outcome to choose. With a limit, the outcome
+   * `violation` proves nothing.
    */
   constructor(
     private readonly program: Program<S, O>,
@@ -72,7 +79,7 @@ export class SequentialSearch<S, O> {
     return this.outcome
   }
 
-  /** Tries the next operation of the last choice, or goes back. */
+  /** Tries the next candidate at the latest choice point, or backtracks. */
   private advance(): void {
     const at = this.marks.length - 1
     if (at < 0) {
@@ -117,7 +124,7 @@ export class SequentialSearch<S, O> {
     }
   }
 
-  /** The process whose next operation is possible and has the smallest rank above one; -1 if there is none. */
+  /** Among the processes whose next operation is possible, picks the lowest-ranked operation above `above`; -1 if there is none. */
   private candidate(above: number): number {
     let best = -1
     // The ranks of operations of unknown outcome are the highest.

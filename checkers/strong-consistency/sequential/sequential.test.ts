@@ -15,10 +15,10 @@ const anomalyOf = (history: History): Anomaly => {
 }
 
 /**
- * The litmus tests of the literature: Sarkar et al., "Understanding POWER multiprocessors" (PLDI 2011) and
- * Alglave, Maranget and Tautschnig, "Herding cats" (TOPLAS 2014), by their names there.
+ * Standard litmus tests, named as in Sarkar et al., "Understanding POWER multiprocessors" (PLDI 2011) and Alglave, Maranget
+ * and Tautschnig, "Herding cats" (TOPLAS 2014).
  */
-describe('no sequentially consistent memory shows', () => {
+describe('sequential consistency forbids', () => {
   const forbidden: Record<string, readonly [type: string, ops: number, ...texts: string[]]> = {
     'SB, store buffering (Dekker)': ['nonsequential', 4, 'wx=1 ry=nil', 'wy=1 rx=nil'],
     'MP, message passing': ['nonsequential', 4, 'wx=1 wy=1', 'ry=1 rx=nil'],
@@ -55,7 +55,7 @@ describe('no sequentially consistent memory shows', () => {
     })
 })
 
-describe('sequentially consistent is', () => {
+describe('sequential consistency allows', () => {
   const allowed: Record<string, readonly string[]> = {
     'a read of the past by another process (Attiya and Welch, 1994)': ['wx=1', 'rx=nil'],
     'a read of what is written later': ['rx=1', 'wx=1'],
@@ -71,7 +71,7 @@ describe('sequentially consistent is', () => {
   for (const [claim, texts] of Object.entries(allowed))
     test(claim, () => expect(check(programs(...texts), unlimited).valid).toBe(true))
 
-  test('not what is allowed for each key alone', () => {
+  test('each key of the store buffering test on its own', () => {
     for (const key of ['x', 'y']) {
       const texts = ['wx=1 ry=nil', 'wy=1 rx=nil'].map((text) =>
         text
@@ -83,7 +83,7 @@ describe('sequentially consistent is', () => {
     }
   })
 
-  test('not an indeterminate operation before others of its process', () => {
+  test('an indeterminate write to take effect only after the earlier operations of its process', () => {
     const anomaly = anomalyOf(programs('rx=nil wx=1?', 'rx=1 wy=1', 'ry=1 rx=nil'))
     expect(anomaly.summary).toContain('wrote 1 (key x) at event 2, outcome unknown')
     expect(check(programs('rx=1 wx=1?'), unlimited).valid).toBe(false)
@@ -91,7 +91,7 @@ describe('sequentially consistent is', () => {
 })
 
 describe('a proof', () => {
-  test('tells the cycle, edge by edge', () => {
+  test('lists the edges of the cycle with their reasons', () => {
     const anomaly = anomalyOf(programs('wx=1 ry=nil', 'wy=1 rx=nil'))
     expect(anomaly.edges?.map(({ from, to, relation }) => [from, relation, to])).toEqual([
       [0, 'process', 2],
@@ -105,7 +105,7 @@ describe('a proof', () => {
     expect(anomaly.summary).toMatch(/^process 0 wrote 1 \(key x\) at event 0, then read nil/)
   })
 
-  test('tells what an order of two writes follows from', () => {
+  test('explains why one write must precede another', () => {
     const anomaly = anomalyOf(programs('wx=1', 'wx=2', 'rx=1 rx=2', 'rx=2 rx=1'))
     const [first] = anomaly.edges!
     expect(first?.relation).toBe('ww')
@@ -113,7 +113,7 @@ describe('a proof', () => {
     expect(anomaly.edges?.slice(2).map(({ relation }) => relation)).toEqual(['process', 'process'])
   })
 
-  test('is found by saturation where the order of two writes follows by way of other keys', () => {
+  test('is found by saturation alone when the order of two writes follows from other keys', () => {
     const reads = ['rx=1 wy=1', 'ry=1 rx=2', 'rx=2 wz=1', 'rz=1 rx=1']
     const verdict = check(programs('wx=1', 'wx=2', ...reads), unlimited)
     expect(verdict).toMatchObject({
@@ -123,7 +123,7 @@ describe('a proof', () => {
     })
   })
 
-  test('names a thin-air read of each key', () => {
+  test('is reported for the first thin-air read of each key', () => {
     const verdict = check(programs('rx=7 rx=8 ry=9', 'wx=1 rx=1'), unlimited)
     expect(verdict).toMatchObject({
       anomalies: [{ ops: [0] }, { ops: [4] }],
@@ -131,7 +131,7 @@ describe('a proof', () => {
     })
   })
 
-  test('among thousands of operations is a handful of them', () => {
+  test('in a history of thousands of operations has at most eight operations', () => {
     const history = replicated(5000, 7)
     expect(check(history, unlimited).valid).toBe(true)
     const events = [...history] as EventInput[]
@@ -175,7 +175,7 @@ const replicated = (operations: number, seed: number): History => {
 }
 
 describe('the verdict is unknown', () => {
-  test('when the limits end the check, with their reason', () => {
+  test('when the limits end the check, and gives their reason', () => {
     const events = Array.from({ length: 40 }, (_, at) => `${'wr'[at % 2]}x=${at % 3} wy=${at % 3}`)
     const history = programs(...events, 'rx=1 ry=2 rx=0 ry=1 rx=nil')
     let polls = 0
@@ -191,7 +191,7 @@ describe('the verdict is unknown', () => {
   })
 })
 
-test('the initial value and the meaning of a failed compare-and-set are those of the model', () => {
+test('the checker uses the initial and failedCas settings of the model', () => {
   const failed = lines('0 invoke read', '0 ok read 0', '0 invoke cas [0,1]', '0 fail cas [0,1]')
   expect(check(failed, unlimited).valid).toBe(false)
   expect(sequential(configure({ initial: 0 }))(failed, unlimited).valid).toBe(false)

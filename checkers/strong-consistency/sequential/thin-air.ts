@@ -1,7 +1,8 @@
 /**
- * Reads out of thin air (ThinAirRead of Bouajjani, Enea and Hamza, POPL 2017): operations that observed a value
- * which no order can have left in the register. A version is possible if it is initial, written, or installed
- * by a compare-and-set of a possible one. Values may repeat.
+ * Finds thin-air reads (ThinAirRead in Bouajjani, Enea and Hamza, POPL 2017): operations that observed a value that the
+ * register cannot hold in any order. A value is possible if it is initial, written, or installed by a compare-and-set that
+ * expects a possible value. For example, compare-and-sets from 1 to 2 and from 2 to 1 make neither value possible. Values
+ * may repeat.
  */
 import { NONE } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -10,7 +11,7 @@ import type { Registers } from '../../shared/registers/registers.ts'
 
 export interface ThinAirReads {
   readonly reads: number
-  /** For the first one of each key, of ten keys at most: the positions of the invocations that prove it. */
+  /** For the first thin-air read of each key, up to ten keys: the positions of the invocations that prove it. */
   readonly cores: readonly (readonly number[])[]
 }
 
@@ -33,7 +34,7 @@ export const findThinAirReads = (registers: Registers): ThinAirReads => {
 
 const findPossibleVersions = ({ size, observed, installed, versions }: Registers): Uint8Array => {
   const possible = new Uint8Array(versions.size).fill(1, 0, versions.keys)
-  /** By version: what compare-and-sets installed in its place. */
+  /** By version: the versions that compare-and-sets replaced it with. */
   const successors = new Map<number, number[]>()
   for (let op = 0; op < size; op++)
     if (installed[op] !== NONE)
@@ -50,7 +51,7 @@ const findPossibleVersions = ({ size, observed, installed, versions }: Registers
   return possible
 }
 
-/** The operation with all that installed what it saw, and so on: none of them can have happened. */
+/** Returns the operation and, transitively, the compare-and-sets that installed what it saw. None of them can have happened. */
 const findCore = ({ size, observed, installed, start }: Registers, op: number): number[] => {
   const ops = new Set([op])
   const wanted = new Set([observed[op]!])

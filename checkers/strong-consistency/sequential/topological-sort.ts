@@ -3,10 +3,9 @@ import { NONE } from '../../core/history/history.ts'
 import type { BlockGraph } from './block-graph.ts'
 
 /**
- * An order of all nodes, or a short cycle that repeats its first node at the end. O(n log n).
+ * Returns a topological order of all nodes, or a short cycle that repeats its first node at the end. O(n log n).
  *
- * @param rank by block: of the heads that can come next, the one of the smallest rank does; without it the sort
- * takes O(n)
+ * @param rank by block: when several heads are ready, the lowest rank goes first. Without it the sort takes O(n).
  */
 export const sortTopologically = (
   order: BlockGraph,
@@ -17,11 +16,11 @@ export const sortTopologically = (
   return sorting.size === order.nodes ? sorting.sorted : sorting.cycle()
 }
 
-/** How many cycles are broken before a guess is given up. */
+/** How many cycles to break before giving up on a guess. */
 const CYCLES = 64
 
 /**
- * An order that respects all edges, or the cheapest guessed edge of each of some cycles.
+ * Returns a topological order or, if there are cycles, the guessed edges removed to break them: the cheapest of each cycle.
  *
  * @param guessed number of the first guessed edge
  */
@@ -53,7 +52,7 @@ class Sorting {
   size = 0
   /** By node: the number of predecessors that are not sorted yet. */
   private readonly waits: Int32Array
-  /** No node before this one waits. */
+  /** All nodes with a lower number have no unsorted predecessors. */
   private firstWaiting = 0
   private readonly ready: number[] = []
   private readonly heads: Heap | undefined
@@ -88,8 +87,8 @@ class Sorting {
   }
 
   /**
-   * A short cycle of waiting nodes. Each waits for another one, so going back from any of them leads into a
-   * cycle.
+   * Finds a short cycle among the unsorted nodes. Each has an unsorted predecessor, so walking backwards from any of them
+   * reaches a cycle.
    */
   cycle(): readonly number[] {
     const { order, waits } = this
@@ -126,7 +125,7 @@ class Sorting {
   }
 }
 
-/** Blocks by rank, the smallest first. */
+/** A min-heap of blocks, ordered by rank. */
 class Heap {
   private readonly items: number[] = []
 

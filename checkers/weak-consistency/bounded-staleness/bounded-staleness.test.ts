@@ -29,14 +29,14 @@ test.each([
   [1, 3, 1500],
   [null, 4, 2500],
 ])(
-  'a read of %s is %i versions deep and %i ms late (Aiyer, Alvisi and Bazzi 2005)',
+  'a read of %s gives k = %i and is stale by %i ms (Aiyer, Alvisi and Bazzi 2005)',
   (value, k, ms) => {
     const verdict = boundedStaleness({})(after(value), unlimited)
     expect(verdict).toMatchObject({ valid: true, stats: { versions: k, staleByAtMostMs: ms } })
   },
 )
 
-test('a read is within the bounds or not', () => {
+test('a stale read is a violation only if it exceeds the configured bound', () => {
   expect(boundedStaleness({ versions: 3 })(after(1), unlimited).valid).toBe(true)
   expect(boundedStaleness({ milliseconds: 1500 })(after(1), unlimited).valid).toBe(true)
   const versions = boundedStaleness({ versions: 2 })(after(1), unlimited)
@@ -60,7 +60,7 @@ test('two reads in the wrong order are not 1-atomic although neither is stale by
   expect(boundedStaleness({ versions: 1 })(history, unlimited).valid).toBe(false)
 })
 
-test('a read of what was never written, or only later, is a violation without any bound', () => {
+test('thin-air reads and future reads are violations even if no bound is set', () => {
   expect(plugin.check(seconds('0 write 1', '1 read 7'), unlimited)).toMatchObject({
     valid: false,
     anomalies: [{ type: 'thin-air-read', ops: [2] }],
@@ -76,19 +76,19 @@ test('an indeterminate write that nobody read makes no read stale', () => {
   expect(plugin.check(history, unlimited)).toMatchObject({ valid: true, stats: { versions: 1 } })
 })
 
-test('values that are written twice leave it unknown', () => {
+test('the verdict is unknown if a value is written twice', () => {
   expect(plugin.check(seconds('0 write 1', '1 write 1', '1 read 1'), unlimited)).toMatchObject({
     valid: 'unknown',
     reason: expect.stringContaining('1 is written more than once to key x'),
   })
 })
 
-test('other models than registers, and operations of others, are not judged', () => {
+test('models and operations other than those of registers are not checked', () => {
   expect(plugin.against(counter)).toContain('staleness is judged for registers')
   expect(plugin.check(lines('0 invoke add 1', '0 ok add 1'), unlimited).valid).toBe('unknown')
 })
 
-test('the limits end a check with their reason', () => {
+test('exceeding a limit gives an unknown verdict that names the limit', () => {
   const limits: Limits = { exceeded: () => 'out of time (1 s)' }
   expect(plugin.check(after(1), limits)).toEqual({ valid: 'unknown', reason: 'out of time (1 s)' })
 })

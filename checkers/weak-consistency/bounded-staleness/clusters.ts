@@ -1,7 +1,7 @@
 /**
- * The operations of one key as clusters: a write with the reads of its value (Gibbons and Korach, 1997). A
- * successful compare-and-set counts as a write. The initial value is written before everything. A write of
- * unknown outcome counts if its value was read.
+ * Groups the operations on one key into clusters. A cluster is a write together with the reads that returned its value
+ * (Gibbons and Korach, 1997). A successful compare-and-set counts as a write, and the initial value as a write that precedes
+ * all others. An indeterminate write counts only if its value was read.
  */
 import { NONE } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -14,11 +14,11 @@ export interface Clusters {
   readonly writes: number
   /** By write: its invocation, -1 for the initial value. All moments are positions in the history. */
   readonly begun: Int32Array
-  /** By write: the first completion of it or a read of it; it had taken effect by then. */
+  /** By write: the earliest completion in its cluster. The write had taken effect by then. */
   readonly done: Int32Array
   /** By write: its operation; NONE for the initial value. */
   readonly op: Int32Array
-  /** By read: the write that it saw, its invocation, and the operation. */
+  /** The number of reads. The next three arrays give each read's source write, its invocation and its operation. */
   readonly reads: number
   readonly source: Int32Array
   readonly asked: Int32Array
@@ -33,7 +33,7 @@ export const createClusters = (registers: Registers, producer: Int32Array): Clus
   return [...byKey].map(([key, ops]) => createCluster(registers, producer, key, ops))
 }
 
-/** The clusters of one key from some of its operations, in the order of their invocations. */
+/** Builds the clusters of one key from `ops`, which must be in invocation order. */
 export const createCluster = (
   registers: Registers,
   producer: Int32Array,
@@ -67,6 +67,6 @@ export const createCluster = (
   }
 }
 
-/** Whether an operation leaves another value than it found. */
+/** Whether the operation is a write, or a compare-and-set that changed the value. */
 export const isWrite = ({ observed, installed }: Registers, op: number): boolean =>
   installed[op] !== NONE && installed[op] !== observed[op]

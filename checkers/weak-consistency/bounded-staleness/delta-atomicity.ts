@@ -1,24 +1,31 @@
 /**
- * Δ-atomicity (Golab, Li and Shah, PODC 2011): the history is linearizable if every read is moved to begin Δ
- * earlier. Decided by the zones of the clusters (Gibbons and Korach, 1997): a zone lasts from the first
- * completion in a cluster to its last invocation, and no two clusters may each have a completion before an
- * invocation of the other.
+ * Decides Δ-atomicity (Golab, Li and Shah, PODC 2011): whether the history becomes linearizable when every read is invoked Δ
+ * earlier.
+ *
+ * It uses the zone test of Gibbons and Korach (1997). The zone of a cluster lies between its first completion and its last
+ * invocation. If the completion comes first (a forward zone), the register must hold the cluster's value throughout the
+ * zone. The history is linearizable unless two forward zones overlap or a forward zone contains a backward one.
+ *
+ * Example: write 1 runs from 0 to 1, write 2 from 2 to 3, and a read invoked at 8 returns 1. The forward zone [1, 8] of
+ * value 1 contains the backward zone [2, 3] of value 2. Moving the read to 3 resolves the conflict, so the smallest Δ is 5.
+ *
+ * One test costs O(n log n); a binary search finds the smallest Δ.
  */
 import { binarySearch, sortedIndices } from '../../shared/sorting.ts'
 import type { Clusters } from './clusters.ts'
 
-/** The moment of a position, by which reads can be moved. */
+/** Maps a position in the history to a time, in the unit of Δ. */
 export type Clock = (position: number) => number
 
 export class ClusterZones {
-  /** By write: its invocation and that of the last read of it. */
+  /** By write: its invocation time, and the latest invocation time of a read that returned its value. */
   private readonly begun: Float64Array
   private readonly lastAsked: Float64Array
   /** By write: the first completion in its cluster. */
   private readonly first: Float64Array
   private readonly inOrder: Int32Array
 
-  /** O(n log n). @param clock ascending with the positions */
+  /** O(n log n). @param clock must not decrease as positions grow */
   constructor({ begun, done, reads, source, asked }: Clusters, clock: Clock) {
     this.begun = Float64Array.from(begun, clock)
     this.lastAsked = new Float64Array(begun.length).fill(Number.NEGATIVE_INFINITY)
@@ -30,7 +37,7 @@ export class ClusterZones {
     this.inOrder = sortedIndices(done)
   }
 
-  /** Whether the history is Δ-atomic; Δ = 0 is linearizability. O(n log n), O(n) with few short zones. */
+  /** Whether the history is Δ-atomic; Δ = 0 is linearizability. O(n log n). */
   isAtomic(delta: number): boolean {
     const { first } = this
     const last = this.begun.map((begun, write) => Math.max(begun, this.lastAsked[write]! - delta))
@@ -48,9 +55,9 @@ export class ClusterZones {
   }
 
   /**
-   * The smallest whole Δ for which the history is Δ-atomic. O(n log n log Δ).
-   * @param span from the first moment to the last one, by the clock
-   * @param step called before each attempt; may throw to end it
+   * The smallest integer Δ for which the history is Δ-atomic. O(n log n log span).
+   * @param span the duration of the history, in clock units
+   * @param step called before each attempt; may throw to abort the search
    */
   findSmallestDelta(span: number, step: () => void): number {
     if (this.isAtomic(0)) return 0

@@ -1,4 +1,4 @@
-/** Puts what staleness is found into sentences that a person can verify. */
+/** Describes staleness violations in sentences that a reader can verify against the history. */
 import type { Anomaly } from '../../core/checker.ts'
 import { type Primitive, show } from '../../core/model.ts'
 import { keyName, type Registers } from '../../shared/registers/registers.ts'
@@ -7,7 +7,7 @@ import { type Clusters, isWrite } from './clusters.ts'
 export class StalenessFormatter {
   constructor(private readonly registers: Registers) {}
 
-  /** An operation that saw what nothing can have left. @param core positions of the invocations */
+  /** Describes a read of a value that no operation could have written. @param core positions of the invocations */
   describeThinAirRead(core: readonly number[]): Anomaly {
     const { history, start, versions, observed } = this.registers
     const ops = core.map((position) => start.indexOf(position))
@@ -32,7 +32,7 @@ export class StalenessFormatter {
     }
   }
 
-  /** @param read number of the read that is certainly too far behind, or -1 */
+  /** @param read index in `proof` of a read that is too stale in every order, or -1 if there is none */
   describeVersionsBehind(
     ops: readonly number[],
     proof: Clusters,

@@ -1,11 +1,11 @@
 /**
- * How stale reads are, by key, of registers in which every value is written once: the smallest k for which the
- * history is k-atomic (Aiyer, Alvisi and Bazzi 2005: every read returns one of the last k values, in an order
- * that respects real time), and the smallest Δ for which it is Δ-atomic (Golab, Li and Shah 2011: no read
- * returns a value that had been overwritten for longer). k = 1 and Δ = 0 are linearizability.
+ * Measures how stale the reads of each key are, in registers where every value is written once. It reports the smallest k
+ * for which the history is k-atomic (Aiyer, Alvisi and Bazzi 2005: every read returns one of the last k values, in an order
+ * that respects real time), and the smallest Δ for which it is Δ-atomic (Golab, Li and Shah 2011: no read returns a value
+ * that had been overwritten for longer). k = 1 and Δ = 0 are linearizability.
  *
- * k = 1 and k = 2 are decided exactly, larger k is bounded ("at least 3, at most 5"). A violation is a read of
- * a value that had not been written, or one that exceeds an option.
+ * k = 1 and k = 2 are decided exactly, a larger k only gets bounds ("at least 3, at most 5"). A violation is a read of a
+ * value that had not been written, or a read that is staler than the configured limit.
  */
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import type { Model } from '../../core/model.ts'
@@ -17,7 +17,7 @@ import { StalenessAnalysis, type StalenessBounds } from './staleness-analysis.ts
 
 export type { StalenessBounds } from './staleness-analysis.ts'
 
-/** A checker that lets reads be stale within bounds, as far as they are given. O(n log n). */
+/** A checker that allows stale reads within `bounds`. A bound that is omitted is not enforced. */
 export const boundedStaleness = (
   bounds: StalenessBounds,
   model: Model = casRegister as Model,

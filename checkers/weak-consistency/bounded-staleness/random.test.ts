@@ -10,7 +10,7 @@ import { boundedStaleness } from './index.ts'
 const seed = 20261121
 const runs = runsOf(3000)
 
-/** Histories of one register with unique values whose reads answer with values from the past. */
+/** Histories of one register with unique values, in which reads may return old values. */
 const histories = fc
   .array(
     fc.record({
@@ -55,7 +55,7 @@ const histories = fc
 const numbers = (text: number | string | undefined): number[] =>
   [...String(text).matchAll(/\d+/g)].map(Number)
 
-test('k is that of the definition, or between the bounds', () => {
+test('the reported k matches brute force up to 2, and its bounds contain the true k above that', () => {
   const seen = new Map<string, number>()
   fc.assert(
     fc.property(histories, (history) => {
@@ -78,11 +78,11 @@ test('k is that of the definition, or between the bounds', () => {
   for (const kind of ['1', '2', 'bounds meet']) expect(seen.get(kind)).toBeGreaterThan(runs / 50)
 })
 
-test('the milliseconds are the smallest for which the definition holds', () => {
+test('the reported staleness is the smallest Δ that brute force accepts', () => {
   const seen = { zero: 0, more: 0 }
   fc.assert(
     fc.property(histories, (ticks) => {
-      // Whole milliseconds, so that the answer is one, and never two events at one moment.
+      // Use integer milliseconds so that Δ is an integer too, and give each event a distinct time.
       const history = History.from(
         [...ticks].map((event) => ({ ...event, time: event.time * 1e9 + event.index * 1e6 })),
       )

@@ -1,4 +1,4 @@
-/** Judges the staleness of a history of registers, key by key. */
+/** Measures the staleness of each key of a register history and compares it with the configured bounds. */
 import type { Anomaly, Limits, Stats, Verdict } from '../../core/checker.ts'
 import { NONE } from '../../core/history/history.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
@@ -15,9 +15,9 @@ import { measureStaleness } from './staleness.ts'
 import { isTwoAtomic } from './two-atomic.ts'
 
 export interface StalenessBounds {
-  /** A read returns one of this many last values: 1 for the last one alone. */
+  /** The k of k-atomicity: a read must return one of the last k values. */
   readonly versions?: number | undefined
-  /** A read returns no value that had been overwritten for longer. */
+  /** The Δ of Δ-atomicity: a read must not return a value that was overwritten more than Δ ms before the read began. */
   readonly milliseconds?: number | undefined
 }
 
@@ -168,7 +168,7 @@ export class StalenessAnalysis {
     return this.formatter.describeMillisecondsLate(ops, proof, milliseconds, read, late[read])
   }
 
-  /** The fewest operations of a key that still exceed a bound. */
+  /** Minimizes the operations on a key to a subset that still exceeds a bound. */
   private proof(
     { key, op, reader }: Clusters,
     producer: Int32Array,
@@ -191,7 +191,7 @@ export class StalenessAnalysis {
     return minimize(all, violates, without)
   }
 
-  /** The first reads that completed before the write of their value was invoked, with these. */
+  /** Finds reads that completed before their value's write was invoked. Returns the first few as [read, write] pairs. */
   private early(producer: Int32Array): [number, number][] {
     const { size, observed, start, end } = this.registers
     const found: [number, number][] = []

@@ -1,16 +1,22 @@
 /**
- * How stale each read certainly was, and bounds for k. A read missed a version in every order if its write was
- * invoked after the value read was there, and took effect before the read began. In the order in which each
- * write takes effect as late as possible, it missed at most the writes done in between.
+ * Computes how stale each read must have been, which gives a lower and an upper bound for the k of k-atomicity.
+ *
+ * Lower bound: in every order, a read missed each write that was invoked after the returned value had taken effect and that
+ * itself took effect before the read began. Upper bound: if every write takes effect as late as possible, a read misses at
+ * most the writes that took effect between its value and its invocation.
+ *
+ * Example: write 1, write 2, write 3 and a read of 1 run one after another. The read is two versions behind, so k = 3.
+ *
+ * O(n log n): one sweep over the reads, with a Fenwick tree that counts the writes.
  */
 import { binarySearch, sortedIndices } from '../../shared/sorting.ts'
 import type { Clusters } from './clusters.ts'
 import type { Clock } from './delta-atomicity.ts'
 
 export interface Staleness {
-  /** By read: how many versions it certainly was behind. */
+  /** By read: the number of newer versions that it missed in every order. */
   readonly behind: Int32Array
-  /** By read: for how long a newer version had certainly been there when it began. */
+  /** By read: a lower bound on how long its value had been overwritten when it began. */
   readonly late: Float64Array
   readonly most: number
 }
@@ -19,7 +25,7 @@ export const measureStaleness = (clusters: Clusters, clock: Clock): Staleness =>
   const { begun, done, writes, reads, source, asked } = clusters
   const byDone = sortedIndices(done)
   const byBegun = sortedIndices(begun)
-  /** Of the writes from each place of `byBegun` on, the first that was done. */
+  /** For each suffix of `byBegun`: the earliest `done` of its writes. */
   const firstDone = new Float64Array(writes + 1).fill(Number.POSITIVE_INFINITY)
   for (let at = writes - 1; at >= 0; at--)
     firstDone[at] = Math.min(firstDone[at + 1]!, done[byBegun[at]!]!)
@@ -32,7 +38,7 @@ export const measureStaleness = (clusters: Clusters, clock: Clock): Staleness =>
   const counted = new Counter(writes)
   let most = 0
   let doneSoFar = 0
-  // Reads come by invocation, so the writes done before them are counted in one pass.
+  // Reads are sorted by invocation, so one pass counts the writes that were done before each.
   for (let read = 0; read < reads; read++) {
     const there = done[source[read]!]!
     const from = asked[read]!

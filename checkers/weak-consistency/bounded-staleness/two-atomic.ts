@@ -1,7 +1,15 @@
 /**
- * 2-atomicity: some order respects real time and lets every read return the last value written or the one before.
- * Limited backtracking (LBT; Golab, Li and Shah, PODC 2011) places the writes from the last one back;
- * docs/algorithms.md explains why a choice is final.
+ * Decides 2-atomicity: whether some order respects real time and lets every read return one of the last two values written.
+ *
+ * The algorithm is limited backtracking (LBT), which builds the order of the writes from last to first. It tries each write
+ * that could be last. The reads invoked after that write was done may return at most one other unplaced value, whose write
+ * must then come directly before it, and so on. A contradiction undoes only this chain. A chain that ends without one is
+ * final; docs/algorithms.md explains why.
+ *
+ * Example: write 1, write 2 and a read of 1, one after another, are 2-atomic: the read forces write 1 directly before write
+ * 2. With a write 3 before the read, write 1 would have to come directly before write 3, which real time forbids.
+ *
+ * Source: Golab, Hurwitz and Li, "On the k-Atomicity-Verification Problem", ICDCS 2013.
  */
 import { NONE } from '../../core/history/history.ts'
 import { sortedIndices } from '../../shared/sorting.ts'
@@ -22,7 +30,7 @@ class Placing {
   private readonly byBegun: Chain
   private readonly byDone: Chain
   private readonly placed: Uint8Array
-  /** Reads from this number on are placed. */
+  /** Reads with this index or a higher one are already placed. */
   private readsLeft: number
 
   constructor(private readonly clusters: Clusters) {
@@ -33,7 +41,7 @@ class Placing {
     this.readsLeft = clusters.reads
   }
 
-  /** The writes that can be the last one of those that remain. */
+  /** The unplaced writes that real time allows to come last. */
   candidates(): number[] {
     const { begun, done } = this.clusters
     const last = this.byBegun.first()
@@ -46,8 +54,8 @@ class Placing {
   }
 
   /**
-   * Places a write and those that must come just before it. @returns false, with nothing changed, if that is
-   * impossible
+   * Places a write, then the chain of writes that reads force directly before it.
+   * @returns false on a contradiction, after undoing its changes
    */
   place(first: number): boolean {
     const readsBefore = this.readsLeft
@@ -100,7 +108,7 @@ class Placing {
 
 const CONTRADICTION = -2
 
-/** A sorted list from which writes are removed, and restored last in, first out. */
+/** A doubly linked list of writes. Removals can be undone in reverse order. */
 class Chain {
   private readonly next: Int32Array
   private readonly previous: Int32Array

@@ -1,8 +1,17 @@
 /**
- * Causal consistency of transactions (Cerone, Bernardi & Gotsman, CONCUR 2015, with sessions; Biswas & Enea, OOPSLA 2019): when a
- * transaction reads a key from t1, every t2 in its causal past that wrote the key came before t1. Of each session only the
- * last such t2 is needed. The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025), with two changes that save most of its
- * time and memory: pairs that t1's own past implies are not kept, and the initial state is a transaction before all others.
+ * Computes the ordering constraints that causal consistency puts on writes (Cerone, Bernardi & Gotsman, CONCUR 2015, with
+ * sessions; Biswas & Enea, OOPSLA 2019): if a transaction reads a key from t1, every other writer t2 of that key in the
+ * reader's causal past must come before t1. The caller checks the constraints for cycles.
+ *
+ * Transactions are visited in topological order, and a vector clock represents the causal past of each. Only the last such
+ * t2 of each session is needed, because session order covers the earlier ones.
+ *
+ * Example: session A writes x = 1 and then y = 1, session B writes x = 2, and session C reads y = 1 and then x = 2. The
+ * write x = 1 is in the causal past of C's second read, so it must come before x = 2.
+ *
+ * The cost is O(n · sessions). The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025), with two changes that save most
+ * of its time and memory: constraints that t1's own past implies are not stored, and the initial state is a transaction that
+ * precedes all others.
  */
 
 import { NONE } from '../../core/history/typed-arrays.ts'
@@ -15,9 +24,9 @@ import { INITIAL, type Precedence, type SessionHistory } from './session-history
 const OPEN = 1
 const DONE = 2
 
-/** Visits each transaction after all that precede it. Nodes numbered after the transactions are elements of lists. */
+/** Visits the transactions in topological order. Nodes numbered after the transactions stand for list elements. */
 export class CausalPast {
-  /** The pairs that the reads imply. */
+  /** The ordering constraints that the reads imply. */
   readonly implied = new Implied()
   private readonly state: Uint8Array
   /** The path of the depth-first search, and how many reads of each transaction on it were followed. */
@@ -31,7 +40,7 @@ export class CausalPast {
     private readonly history: SessionHistory,
     private readonly precedence: Precedence,
     private readonly meter: Meter,
-    /** The session whose reads count, if not those of all. */
+    /** If set, only this session's reads produce constraints. */
     private readonly observer?: number,
     /** Keeps the clocks of all writers, which `precedes` needs. */
     keepsClocks = false,
@@ -61,14 +70,14 @@ export class CausalPast {
     return true
   }
 
-  /** Whether a transaction comes before one that wrote, or is the same. */
+  /** Whether `one` is `writer` or in its causal past. Requires `keepsClocks`. */
   precedes(one: number, writer: number): boolean {
     const { session, place } = this.history
     if (session[one] === session[writer]) return place[one]! <= place[writer]!
     return this.clocks.items[this.clocks.at(writer) + session[one]!]! >= place[one]!
   }
 
-  /** Visits a transaction after all that precede it. @returns false if there is a cycle */
+  /** Visits a transaction after all of its predecessors. @returns false if there is a cycle */
   private visit(root: number): boolean {
     const { path, passed, state } = this
     if (state[root] === DONE) return true
@@ -166,7 +175,7 @@ export class CausalPast {
         this.order(read, one, this.precedence.seen[read + offset]!)
   }
 
-  /** Of each session, the last write to the key in the reader's past came before the version that was read. */
+  /** For each session, orders its last write to the key in the reader's causal past before the version that was read. */
   private order(read: number, one: number, node: number): void {
     const { transactions, session, place, source } = this.history
     const { start, session: sessionOf, last, lastPlace, older } = this.writes
@@ -193,7 +202,7 @@ export class CausalPast {
     }
   }
 
-  /** The place of a write's transaction in its session. */
+  /** The index of a write's transaction in its session. */
   private placeOf(write: number): number {
     return this.history.place[this.writes.of(write)]!
   }

@@ -7,7 +7,7 @@ import { doubled, NONE } from '../../core/history/typed-arrays.ts'
 import type { Meter } from '../../shared/limits.ts'
 
 export class Clocks {
-  /** All clocks, one after another: the place of the last transaction seen of each session, or NONE. */
+  /** All clocks, concatenated. Each entry is the index within a session of the last transaction seen from it, or NONE. */
   items: Int32Array
   private readonly row: Int32Array
   private readonly free: number[] = []
@@ -44,7 +44,7 @@ export class Clocks {
     for (let other = 0; other < sessions; other++) items[target + other] = items[source + other]!
   }
 
-  /** Gives the clock of a transaction that no longer needs it to another one. */
+  /** Moves the clock of `from`, which no longer needs it, to `to` without copying. */
   hand(from: number, to: number): void {
     this.row[to] = this.row[from]!
   }

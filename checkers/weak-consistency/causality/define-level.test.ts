@@ -17,8 +17,8 @@ const reason = (verdict: Verdict): string => {
   return verdict.reason
 }
 
-describe('a level cannot judge', () => {
-  test('a model that is no register, and says so', () => {
+describe('a level explains why it cannot check', () => {
+  test('a model that is not a register', () => {
     for (const [, { plugin }] of each) {
       expect(plugin.against!(kv)).toBe(
         'only histories of registers can be judged, and the model kv is none',
@@ -27,7 +27,7 @@ describe('a level cannot judge', () => {
     }
   })
 
-  test('operations that registers do not have', () => {
+  test('an operation that registers do not support', () => {
     const history = lines('0 invoke pop', '0 ok pop 1')
     for (const [, { plugin }] of each)
       expect(reason(plugin.check(history, unlimited))).toContain('operation 0: f "pop"')
@@ -43,21 +43,21 @@ describe('a level cannot judge', () => {
     )
   })
 
-  test('a read of the initial value where it was written as well', () => {
+  test('a read of the initial value when that value was also written', () => {
     const history = lines('0 invoke write null', '0 ok write null', '0 invoke read', '0 ok read')
     expect(reason(causal.check(history, unlimited))).toBe(
       'the initial value nil was written as well: a read of it may have come from either',
     )
   })
 
-  test('a failed compare-and-set that does not tell what it saw', () => {
+  test('a failed compare-and-set that does not return the current value', () => {
     const history = lines('0 invoke cas@x [1,2]', '0 fail cas@x [1,2]')
     expect(reason(causal.check(history, unlimited))).toBe(
       'operation 0, a failed compare-and-set from 1 of key x, does not tell what it saw instead',
     )
   })
 
-  test('what an indeterminate compare-and-set from a value to itself may have written again', () => {
+  test('a read of a value that an indeterminate compare-and-set to the same value may have rewritten', () => {
     const history = lines(
       ...['0 invoke write 1', '0 ok write 1', '0 invoke write 2', '0 ok write 2'],
       ...['1 invoke cas [1,1]', '1 info cas [1,1]'],
@@ -67,15 +67,15 @@ describe('a level cannot judge', () => {
   })
 })
 
-describe('values written more than once do not hide', () => {
+describe('when a value is written more than once', () => {
   const twice = ['0 invoke write@x 1', '0 ok write@x 1', '1 invoke write@x 1', '1 ok write@x 1']
 
-  test('a read that came from no write at all', () => {
+  test('a thin-air read is still found', () => {
     const history = lines(...twice, '2 invoke read@x', '2 ok read@x 7')
     for (const [, { plugin }] of each) expect(plugin.check(history, unlimited).valid).toBe(false)
   })
 
-  test('a violation among reads whose source is known', () => {
+  test('a violation among unambiguous reads is still found', () => {
     const history = lines(
       ...[...twice, '2 invoke read@x', '2 ok read@x 1', '2 invoke write@y 1', '2 ok write@y 1'],
       ...['2 invoke read@y', '2 ok read@y null'],
@@ -84,13 +84,13 @@ describe('values written more than once do not hide', () => {
     expect(causal.check(history, unlimited).valid).toBe(false)
   })
 
-  test('that writes that nobody read are no obstacle', () => {
+  test('the history is valid if that value is never read', () => {
     expect(causal.check(lines(...twice), unlimited).valid).toBe(true)
   })
 })
 
 describe('a proof', () => {
-  test('says in words what the order of causes and effects was', () => {
+  test('describes each step of the causal chain', () => {
     const history = lines(
       ...['0 invoke write@x 1', '0 ok write@x 1', '1 invoke read@x', '1 ok read@x 1'],
       ...['1 invoke write@x 2', '1 ok write@x 2', '2 invoke read@x', '2 ok read@x 2'],
@@ -118,7 +118,7 @@ describe('a proof', () => {
     })
   })
 
-  test('of an indeterminate write says who observed it', () => {
+  test('with an indeterminate write names the read that observed it', () => {
     const history = lines(
       ...['0 invoke cas@x [null,1]', '0 info cas@x [null,1]', '1 invoke read@x', '1 ok read@x 1'],
       ...['1 invoke read@x', '1 ok read@x null'],
@@ -133,7 +133,7 @@ describe('a proof', () => {
     })
   })
 
-  test('is one of ten shown where a thousand keys are wrong, and all are counted', () => {
+  test('is shown for only ten of a thousand violating keys, but all violations are counted', () => {
     const text: string[] = []
     for (let key = 0; key < 1000; key++)
       text.push(
@@ -148,7 +148,7 @@ describe('a proof', () => {
     expect(verdict.stats).toMatchObject({ violations: 1000 })
   })
 
-  test('of a disagreement among thousands of operations is the two reads and two writes', () => {
+  test('of a write-order conflict among thousands of operations has only six operations', () => {
     const text: string[] = []
     const add = (process: number, f: string, key: string, value: number): void => {
       text.push(`${process} invoke ${f}@${key} ${value}`, `${process} ok ${f}@${key} ${value}`)
@@ -179,8 +179,8 @@ describe('limits', () => {
     return History.from(events)
   }
 
-  test('end a check as unknown, with their reason', () => {
-    // Consistent prefix is judged by sequential consistency, which is done with this one before it looks.
+  test('give an unknown verdict that names the exceeded limit', () => {
+    // Consistent prefix uses the sequential checker, which finishes this history before it polls the limits.
     const long = history(40_000)
     for (const [, { plugin }] of each.filter(([name]) => name !== 'consistent-prefix')) {
       let polls = 0
@@ -189,14 +189,14 @@ describe('limits', () => {
     }
   })
 
-  test('are told how much memory the clocks take before it is taken', () => {
+  test('on memory stop a check whose tables would exceed them', () => {
     const limits: Limits = {
       exceeded: (bytes) => (bytes > 1e6 ? `out of memory (${bytes} bytes)` : undefined),
     }
     expect(reason(causal.check(history(20_000), limits))).toMatch(/^out of memory \(\d+ bytes\)/)
   })
 
-  test('do not come from the depth of a history', () => {
+  test('do not include the call stack: a history of 100,000 operations can be checked', () => {
     expect(convergence.check(history(100_000), unlimited).valid).toBe(true)
   })
 })

@@ -1,6 +1,6 @@
 /**
- * Makes a checker of a consistency level over sessions of register operations: it searches for violations, and
- * minimizes and describes each one.
+ * Builds the checker for a consistency level that is defined on sessions of register operations. The checker searches for
+ * violations, then minimizes and describes each one.
  */
 import { type Anomaly, type Checker, type CheckerPlugin, unlimited } from '../../core/checker.ts'
 import type { Model, RegisterSettings } from '../../core/model.ts'
@@ -13,7 +13,7 @@ import { describeFinding } from './describe-finding.ts'
 import type { Finding, Search } from './finding.ts'
 import { restrict, type Sessions, sessionsOf, withWitnesses } from './sessions.ts'
 
-/** The two ways in which a plug-in offers a level. */
+/** Returns a plugin's `check`, which uses the default model, and `against`, which takes any register model. */
 export const defineLevel = (search: Search): Required<Pick<CheckerPlugin, 'check' | 'against'>> => {
   const judged =
     (name: string, settings: RegisterSettings): Checker =>
@@ -30,7 +30,7 @@ export const defineLevel = (search: Search): Required<Pick<CheckerPlugin, 'check
         const anomalies = findings.map((finding) =>
           describeFinding(...minimizeFinding(sessions, finding, search, meter)),
         )
-        // Whether anything was read is asked for all levels in one place (`unknown-if-vacuous.ts`).
+        // `unknown-if-vacuous.ts` handles histories without reads, for all levels.
         return makeVerdict(distinct(anomalies), [sessions.hidden], stats, undefined)
       })
   const against = ({ name, registers: settings }: Model): Checker | string =>
@@ -47,8 +47,8 @@ const distinct = (anomalies: readonly Anomaly[]): Anomaly[] => {
 }
 
 /**
- * The fewest operations that still prove a violation, and what the search finds in them. A write that a remaining read came from
- * stays: without it the read would be another violation, one from thin air.
+ * Minimizes the operations of a finding and returns them with the violation that the search finds in them. A write is kept
+ * while a remaining read depends on it, since dropping it would change the violation into a thin-air read.
  */
 export const minimizeFinding = (
   sessions: Sessions,

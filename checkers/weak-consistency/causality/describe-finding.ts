@@ -7,7 +7,7 @@ import type { Finding } from './finding.ts'
 import type { Step } from './session-history.ts'
 import { indeterminate, type Sessions } from './sessions.ts'
 
-/** A finding over the few operations of its own proof, as an anomaly. */
+/** Converts a finding to an anomaly. `sessions` must contain only the operations of its proof. */
 export const describeFinding = (sessions: Sessions, finding: Finding): Anomaly => {
   const text = new FindingText(sessions)
   const ops = Array.from({ length: sessions.size }, (_, op) => text.index(op))
@@ -70,7 +70,7 @@ class FindingText {
     }
   }
 
-  /** Why the indeterminate operations of the proof must have happened; empty without any. */
+  /** Explains why each indeterminate operation in the proof must have taken effect; empty if there are none. */
   happened(): string {
     const { size, source } = this.sessions
     return Array.from({ length: size }, (_, op) => op)
@@ -110,7 +110,7 @@ class FindingText {
     return act(this.sessions.registers, this.sessions.row[op]!)
   }
 
-  /** The value that a write left. */
+  /** The value that a write installed, formatted. */
   private value(write: number): string {
     const { registers, row } = this.sessions
     return show(registers.versions.value(registers.installed[row[write]!]!))

@@ -1,4 +1,4 @@
-/** What an operation on registers did, in words. */
+/** Describes a register operation in words. */
 import { NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
 import { keyName, type Registers } from '../../shared/registers/registers.ts'
@@ -10,7 +10,7 @@ export const actor = ({ process }: Registers, row: number): string => `process $
 export const act = (registers: Registers, row: number): string =>
   `${verb(registers, row)}${placeOfKey(registers, registers.key[row]!)} (${registers.history.moment(registers.start[row]!)})`
 
-/** " of key x", or nothing where there are no keys. */
+/** " of key x", or the empty string if the history has no keys. */
 export const placeOfKey = (registers: Registers, key: number): string => {
   const name = keyName(registers, key)
   return name === undefined ? '' : ` of key ${name}`

@@ -22,23 +22,23 @@ export interface Finding {
   readonly ops: readonly number[]
   /** Why the operations are ordered; if they form a cycle, the cycle comes first. */
   readonly steps: readonly Step[]
-  /** The read that should not have returned what it returned. */
+  /** The read that returned a wrong value. */
   readonly read?: number
-  /** What it should have seen. */
+  /** The operation that rules out that value, such as a newer write that the read should have seen. */
   readonly by?: number
 }
 
 export interface Found {
   /** At most `most` of each kind. */
   readonly findings: readonly Finding[]
-  /** How many there are in all. */
+  /** The number of violations, including those that `findings` omits. */
   readonly total: number
 }
 
-/** Searches sessions for violations of a level; without a finding they keep it. @throws OutOfLimits */
+/** Searches sessions for violations of one consistency level. @throws OutOfLimits */
 export type Search = (sessions: Sessions, meter: Meter) => Found
 
-/** How many findings of one kind are shown. */
+/** The maximum number of findings reported per type. */
 export const most = 10
 
 export const both = (one: Found, other: Found): Found => ({

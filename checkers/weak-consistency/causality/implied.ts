@@ -1,12 +1,15 @@
-/** Pairs of transactions of which the first must come before the second, each with its reason. */
+/** A list of ordering constraints between transactions (`from` must precede `to`), each with the read that implies it. */
 import { doubled } from '../../core/history/typed-arrays.ts'
 
 export class Implied {
   length = 0
   from = new Int32Array(1024)
-  /** Or INITIAL, before which nothing can be: the read alone breaks the level. */
+  /** May be INITIAL. Nothing can precede the initial state, so such a constraint is a violation by itself. */
   to = new Int32Array(1024)
-  /** The read of the second one's version by a transaction that had seen the first, which wrote the key too; NONE where a list shows both. */
+  /**
+   * The read that returned `to`'s version although its transaction had seen `from`, which wrote the same key. NONE if a list
+   * read shows the order directly.
+   */
   read = new Int32Array(1024)
 
   get bytes(): number {
@@ -25,7 +28,7 @@ export class Implied {
     this.read[this.length++] = read
   }
 
-  /** The first of them, as they are now. */
+  /** A view of the first `length` constraints, sharing their arrays. */
   firstOnes(length: number): Implied {
     return Object.assign(new Implied(), { length, from: this.from, to: this.to, read: this.read })
   }

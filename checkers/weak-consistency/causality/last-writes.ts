@@ -1,21 +1,21 @@
 /**
- * The last write of each session to each key, and the one before each write. The sessions that wrote a key stand next to each other
- * in memory, because every read of the key looks at all of them.
+ * Tracks each session's last write to each key, and links each write to the previous one. The entries of a key are adjacent
+ * in memory, because every read of the key scans all of them.
  */
 import { NONE } from '../../core/history/typed-arrays.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import type { SessionHistory } from './session-history.ts'
 
 export class LastWrites {
-  /** Each session that writes a key has a slot: those of a key are from `start[key]` on, before `start[key + 1]`. */
+  /** There is one slot per key and session that writes it. A key's slots are the range [start[key], start[key + 1]). */
   readonly start: Int32Array
   /** The session of each slot. */
   readonly session: Int32Array
   /** The last write in each slot, by its number among the writes of all transactions, or NONE. */
   readonly last: Int32Array
-  /** The place of that write's transaction in its session, kept beside it because most reads need nothing else. */
+  /** The index of that write's transaction within its session. It is cached here because most reads need nothing else. */
   readonly lastPlace: Int32Array
-  /** The write before each write, of the same session to the same key, or NONE. */
+  /** By write: the same session's previous write to the same key, or NONE. */
   readonly older: Int32Array
   private readonly slot: Int32Array
 
@@ -59,13 +59,13 @@ export class LastWrites {
     return transactions.owner[at[write]!]!
   }
 
-  /** Forgets which writes were taken in. */
+  /** Undoes all calls of `add`. */
   clear(): void {
     this.last.fill(NONE)
     this.lastPlace.fill(NONE)
   }
 
-  /** Takes in what a transaction wrote, after those before it in its session. O(writes) */
+  /** Records a transaction's writes. Must be called in session order. O(writes) */
   add(one: number): void {
     const { place, firstWrite } = this.history
     for (let at = firstWrite[one]!; at < firstWrite[one + 1]!; at++) {

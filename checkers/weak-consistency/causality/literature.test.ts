@@ -4,7 +4,7 @@ import type { History } from '../../core/history/history.ts'
 import { lines, only } from '../../testing/histories.ts'
 import { type Level, type LevelName, levels } from '../../testing/levels.ts'
 
-/** Sessions one after the other, for real time plays no part: `x=1` writes, `x:1` reads, `x:-` reads nothing. */
+/** Runs the sessions in sequence, since real time is ignored. `x=1` writes, `x:1` reads, and `x:-` reads the initial value. */
 const sessions = (...text: readonly string[]): History =>
   lines(
     ...text.flatMap((session, process) =>

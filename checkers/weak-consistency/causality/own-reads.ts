@@ -1,6 +1,12 @@
 /**
- * Read your writes and monotonic reads: what one session may say about one key, whatever others do.
- * One pass over the operations, session by session, with two tables; an entry of another session counts as none. O(n)
+ * Checks read your writes and monotonic reads (Terry et al. 1994). Both constrain the operations of one session on one key,
+ * regardless of the other sessions.
+ *
+ * Each check makes one O(n) pass, session by session, with one table indexed by key and one by write. The tables are never
+ * cleared; entries left by another session are ignored.
+ *
+ * Example: a session that reads 1, 2, 1 violates monotonic reads. A session that reads 1, writes 2 and reads 1 violates read
+ * your writes.
  */
 import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
@@ -10,7 +16,7 @@ import { type Finding, type Found, most } from './finding.ts'
 import { INITIAL, type Step } from './session-history.ts'
 import { isWrite, type Sessions } from './sessions.ts'
 
-/** A read of a value that the session had seen before it saw another one. */
+/** Finds reads that go back to the initial value, or to an earlier read's value, after the session has read a different one. */
 export const findNonMonotonicReads = (sessions: Sessions, meter: Meter): Found => {
   const found = new Violations()
   const { size, session, source, transactions } = sessions
@@ -41,8 +47,8 @@ export const findNonMonotonicReads = (sessions: Sessions, meter: Meter): Found =
 }
 
 /**
- * After an own write of the key, a read of a value other than that one that the session had seen,
- * written or begun with before: or a read of a value that the session is only going to write.
+ * Finds reads that miss the session's own write: they return the initial value, or a value that the session had read or
+ * written before that write. Also finds reads of a value that the session writes only later.
  */
 export const findUnreadWrites = (sessions: Sessions, meter: Meter): Found => {
   const found = new Violations()
@@ -93,7 +99,7 @@ const isOwn = ({ session }: Sessions, other: number, op: number): boolean =>
 
 const then = (from: number, to: number): Step => ({ from, to, relation: PROCESS, read: NONE })
 
-/** What shows that the value was seen before: its write, and the earlier read of it. */
+/** The evidence that the session had already seen the value: its write and the earlier read of it. */
 const seenBefore = ({ source }: Sessions, read: number, earlier: number): number[] => [
   ...(source[read]! < 0 ? [] : [source[read]!]),
   ...(earlier === NONE ? [] : [earlier]),
@@ -102,7 +108,7 @@ const seenBefore = ({ source }: Sessions, read: number, earlier: number): number
 interface Violation {
   readonly read: number
   readonly by: number
-  /** Where the session saw the value before, or NONE. */
+  /** The operation in which the session first wrote or previously read the value, or NONE. */
   readonly earlier: number
 }
 

@@ -1,14 +1,19 @@
 /**
- * The bad patterns of causal consistency (Bouajjani, Enea, Guerraoui and Hamza, POPL 2017, section 4). With co the
- * transitive closure of program order and reads-from, a history is causally consistent exactly when it has none of
- * these:
+ * The bad patterns of causal consistency (Bouajjani, Enea, Guerraoui and Hamza, POPL 2017, section 4). Let co, the causal
+ * order, be the transitive closure of program order and reads-from. A history is causally consistent exactly when it has
+ * none of these:
  * - CyclicCO: co has a cycle;
- * - ThinAirRead: a read of a value that nobody wrote;
+ * - ThinAirRead: a read of a value that was never written;
  * - WriteCOInitRead: a read of the initial value, with a write of its key before it in co;
  * - WriteCORead: a read from w1, with a write w2 of its key after w1 and before the read in co.
  *
- * Causal convergence adds CyclicCF (section 5): a cycle of co and the conflicts, which put w2 before w1 if a read
- * of w1 had w2, of the same key, before it in co. A compare-and-set is a read and a write in one.
+ * Causal convergence adds CyclicCF (section 5): a cycle in the union of co and the conflict relation, which puts w2 before
+ * w1 if both write the same key and w2 precedes a read from w1 in co. A compare-and-set is a read and a write in one.
+ *
+ * Example: one session writes x = 1 and then x = 2, and another reads 2 and then 1. The write of 2 lies between the write of
+ * 1 and its read in co, which is WriteCORead.
+ *
+ * `CausalPast` computes the conflicts in O(n · sessions). A conflict that contradicts co is one of the two WriteCO patterns.
  */
 import { NONE } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'
@@ -27,7 +32,10 @@ import {
 } from './session-history.ts'
 import { type Sessions, THIN_AIR } from './sessions.ts'
 
-/** Violations of causal consistency, and without any the conflicts of all reads. O(n · sessions) @throws OutOfLimits */
+/**
+ * Finds violations of causal consistency. If there are none, `conflicts` covers all reads. O(n · sessions)
+ * @throws OutOfLimits
+ */
 export const checkCausality = (
   sessions: Sessions,
   meter: Meter,
@@ -39,7 +47,7 @@ export const checkCausality = (
     ? { cycles: [], total: 0 }
     : findCycles(sessions, new Implied(), most)
   const { implied } = past
-  /** By key, the place of the first conflict that is a bad pattern. */
+  /** By key, the index of the first conflict that is a bad pattern. */
   const initial = new Map<number, number>()
   const overwritten = new Map<number, number>()
   for (let at = 0; at < implied.length; at++) {
@@ -64,13 +72,17 @@ export const checkCausality = (
   }
 }
 
-/** Violations of causal convergence. @param shown how many cycles are described at most. O(n · sessions) @throws OutOfLimits */
+/**
+ * Finds violations of causal convergence. O(n · sessions)
+ * @param shown the maximum number of cycles to describe
+ * @throws OutOfLimits
+ */
 export const checkConvergence = (sessions: Sessions, meter: Meter, shown = most): Found => {
   const { findings, total, conflicts } = checkCausality(sessions, meter)
   if (total > 0 || conflicts.length === 0) return { findings, total }
   meter.hold(conflicts.bytes)
   const found = findCycles(sessions, conflicts, shown)
-  // Not `hold`, which polls the limits and could lose the cycles.
+  // Avoids `hold`, which checks the limits and could throw, losing the cycles just found.
   meter.bytes -= conflicts.bytes
   return {
     findings: found.cycles.map((steps) => ({
@@ -82,7 +94,7 @@ export const checkConvergence = (sessions: Sessions, meter: Meter, shown = most)
   }
 }
 
-/** One finding for each key, the first ones. */
+/** Finds reads of values that were never written, and reports the first such read of each key. */
 export const findThinAir = ({ source, transactions: { key }, size }: Sessions): Found => {
   const found = new Map<number, number>()
   for (let op = 0; op < size; op++)
@@ -93,7 +105,7 @@ export const findThinAir = ({ source, transactions: { key }, size }: Sessions): 
   return { findings, total: found.size }
 }
 
-/** A read that should have seen a later write. */
+/** Builds the finding for a read that should have seen a later write. */
 const overwrittenRead = (
   sessions: Sessions,
   type: Finding['type'],
@@ -112,7 +124,7 @@ const overwrittenRead = (
 export const endsOf = (steps: readonly Step[]): number[] =>
   steps.flatMap(({ from, to }) => [from, to])
 
-/** A shortest path along sessions, reads and some pairs. O(n) */
+/** A shortest path along program order, reads-from and the constraints in `pairs`. O(n) */
 export const stepsFrom = (
   sessions: Sessions,
   pairs: Implied,
@@ -122,8 +134,8 @@ export const stepsFrom = (
   stepsAlong(sessions, pairs, findPath(withPairs(orderOfReads(sessions), pairs), from, to)!)
 
 /**
- * Steps with those that show that the reader of each implied pair had seen the first of the pair.
- * @param begun how many pairs were known when each round began: a pair follows from those of earlier rounds
+ * Extends `steps` with the justification of each implied step: the path by which its reader had seen the earlier write.
+ * @param begun the number of constraints at the start of each round; a constraint may depend only on earlier rounds
  */
 export const withReasons = (
   sessions: Sessions,

@@ -1,14 +1,17 @@
 /**
- * Monotonic writes and writes follow reads (Terry et al. 1994), as the reads of each session show them. For every
+ * Monotonic writes and writes follow reads (Terry et al. 1994), checked from the point of view of each session. For every
  * session there must be a total order of the writes, and for each of its reads a set of visible writes, so that
  * - a read returns the last visible write of its key in that order, or the initial value if there is none;
  * - what is visible to a read stays visible to later reads of the session (monotonic reads);
- * - for each pair (w, w') of the guarantee, w comes before w' and is visible where w' is. Monotonic writes: w
- *   precedes w' in a session. Writes follow reads: a session read from w before it wrote w'.
+ * - for each pair (w, w') of the guarantee, w comes before w' and is visible where w' is. Monotonic writes: w precedes w' in
+ *   a session. Writes follow reads: a session read from w before it wrote w'.
  *
- * These are the arbitration and visibility of Viotti and Vukolić (2016), but every session may have an order of
- * its own. The least visible sets are enough: there is an order exactly when the pairs, and each visible write
- * before the one that was read, have no cycle. O(n · sessions)
+ * These are the arbitration and visibility of Viotti and Vukolić (2016), but every session may have an order of its own. It
+ * is enough to try the smallest visible sets. Each read orders the other visible writes of its key before the write that it
+ * returned, and an order exists exactly when these edges and the guarantee's pairs form no cycle. O(n · sessions)
+ *
+ * Example: A writes x = 1 and then y = 1. B reads y = 1, which makes x = 1 visible, and then reads the initial value of x.
+ * That violates monotonic writes.
  */
 import { NONE } from '../../core/history/history.ts'
 import { cyclesOf } from '../../shared/cycles.ts'
@@ -55,7 +58,7 @@ export const checkGuarantee =
     return found
   }
 
-/** The pairs as a graph: the write of an operation has its number, its read the number behind all writes. */
+/** Builds the graph of the guarantee's pairs. Node `op` is an operation's write, and node `size + op` is its read. */
 const pairsOf = (sessions: Sessions, type: Guarantee): Precedence => {
   const { size, source, session } = sessions
   const previous = new Int32Array(size * 2).fill(NONE)
@@ -80,7 +83,7 @@ class Observers {
   private readonly edges: Edges
   /** The last session that each node was visible to. */
   private readonly visibleTo: Int32Array
-  /** Whether each pair of writes has the order of their numbers. */
+  /** Whether every pair leads from a lower operation number to a higher one. */
   private readonly isAscending: boolean
 
   constructor(
@@ -98,7 +101,7 @@ class Observers {
   check(ops: Int32Array): Found {
     const { source, size, transactions } = this.sessions
     const order = new Implied()
-    /** By key, the writes that became visible since it was read, and the one that the last read returned. */
+    /** By key: the writes that became visible since its last read, plus the write that this read returned. */
     const fresh = new Map<number, number[]>()
     for (const read of ops) {
       const from = source[read]!
@@ -112,13 +115,13 @@ class Observers {
       fresh.set(key, from === INITIAL ? [] : [from])
     }
     const ordered = order.from.subarray(0, order.length)
-    // Nearly always: no cycle without a step back.
+    // Fast path: if every edge leads to a higher operation number, there is no cycle.
     if (this.isAscending && ordered.every((from, at) => from < order.to[at]!))
       return { findings: [], total: 0 }
     return this.cycles(order)
   }
 
-  /** Makes visible all that comes before a node. */
+  /** Marks a node and all of its ancestors as visible to its session. */
   private show(node: number, fresh: Map<number, number[]>): void {
     const { previous, first, seen } = this.pairs
     const { size, transactions, session } = this.sessions
@@ -136,7 +139,7 @@ class Observers {
     }
   }
 
-  /** A read of the initial value although a write was visible to it. */
+  /** Builds the finding for a read that returned the initial value although a write was visible to it. */
   private unseen(read: number, by: number): Finding {
     const steps = this.seenBy(read, by)
     return { type: this.type, ops: [read, by, ...endsOf(steps)], steps, read, by }
@@ -147,7 +150,7 @@ class Observers {
     return this.stepsAlong(findPath(this.pairs, write, this.sessions.size + read)!, new Implied())
   }
 
-  /** Cycles of the pairs and of an order that reads show. */
+  /** Finds cycles in the guarantee's pairs combined with `order`, the constraints that a session's reads imply. */
   cycles(order: Implied): Found {
     const { edges } = this
     const known = edges.length
@@ -164,7 +167,7 @@ class Observers {
     return { findings, total }
   }
 
-  /** Steps between nodes as steps between operations. */
+  /** Converts a path of graph nodes to steps between operations. */
   private stepsAlong(path: readonly number[], order: Implied): readonly Step[] {
     const { size } = this.sessions
     const steps: Step[] = []

@@ -1,6 +1,6 @@
 /**
- * Sessions of transactions, or of single operations, with what each one read from which other one and what it wrote: what causal
- * consistency and the levels below it are defined on. Program order is the order of the numbers within a session.
+ * The input of the causal checkers: sessions of transactions (or of single operations), with their writes and the reads-from
+ * relation. Within a session, transactions are numbered in program order.
  */
 import { NONE } from '../../core/history/typed-arrays.ts'
 import { cyclesOf } from '../../shared/cycles.ts'
@@ -8,7 +8,7 @@ import { digraph, Edges } from '../../shared/graph.ts'
 import { IMPLIED, PROCESS, WR, WW } from '../../shared/relations.ts'
 import type { Implied } from './implied.ts'
 
-/** In place of a transaction: the state before all of them. */
+/** The pseudo-transaction that stands for the initial state. */
 export const INITIAL = -2
 
 export interface SessionHistory {
@@ -19,24 +19,24 @@ export interface SessionHistory {
     readonly key: Int32Array
     readonly owner: Int32Array
   }
-  /** 1 for the transactions that happened: the others have neither reads nor writes here. */
+  /** 1 if the transaction took effect. Other transactions have no reads or writes here. */
   readonly happened: Uint8Array
   readonly sessions: number
-  /** The session of each transaction that happened, its place in it from 0, and the one before it there, or NONE. */
+  /** By transaction: its session, its index in the session, and its predecessor in the session (or NONE). */
   readonly session: Int32Array
   readonly place: Int32Array
   readonly previous: Int32Array
-  /** The reads of a transaction are those from `firstRead[it]` on, before `firstRead[it + 1]`. */
+  /** The reads of transaction t are the range [firstRead[t], firstRead[t + 1]). */
   readonly firstRead: Int32Array
-  /** The micro-operation of each read, and the other transaction whose version it saw, or INITIAL; negative if not known. */
+  /** By read: its micro-operation, and the transaction that it read from (INITIAL, or another negative value if unknown). */
   readonly read: Int32Array
   readonly source: Int32Array
-  /** The writes of a transaction are those from `firstWrite[it]` on, before `firstWrite[it + 1]`: the last one to each key. */
+  /** The writes of transaction t are the range [firstWrite[t], firstWrite[t + 1]). Only its last write to each key is listed. */
   readonly firstWrite: Int32Array
   readonly write: Int32Array
 }
 
-/** The session of each transaction, its place there and the transaction before it. @param process of each transaction */
+/** Groups the transactions that took effect into one session per process. @param process the process of each transaction */
 export const sessionsBy = (
   process: Int32Array,
   happened: Uint8Array,
@@ -64,23 +64,23 @@ export const sessionsBy = (
   return { sessions: last.length, session, place, previous }
 }
 
-/** What comes right before each node of a graph. */
+/** The direct predecessors of each node in a graph. */
 export interface Precedence {
   /** The node before each one in its session, or NONE. */
   readonly previous: Int32Array
-  /** The others are those from `first[node]` on, before `first[node + 1]`, where they are not negative. */
+  /** The other predecessors are in `seen`, in the range [first[node], first[node + 1]). Negative entries are ignored. */
   readonly first: Int32Array
   readonly seen: Int32Array
 }
 
-/** The order of sessions and reads. */
+/** The graph of program order and reads-from. */
 export const orderOfReads = ({ previous, firstRead, source }: SessionHistory): Precedence => ({
   previous,
   first: firstRead,
   seen: source,
 })
 
-/** The same with further pairs, which stand behind the others of their node. O(nodes + pairs) */
+/** Returns `order` with the constraints added after each node's existing predecessors. O(nodes + pairs) */
 export const withPairs = (order: Precedence, { length, from, to }: Implied): Precedence => {
   if (length === 0) return order
   const { previous, first, seen } = order
@@ -96,7 +96,7 @@ export const withPairs = (order: Precedence, { length, from, to }: Implied): Pre
   return { previous, first: extended, seen: all }
 }
 
-/** The order and further pairs as edges. O(nodes + pairs) */
+/** Converts a graph and additional constraints to an edge list. O(nodes + pairs) */
 export const edgesOf = ({ previous, first, seen }: Precedence, pairs: Implied): Edges => {
   const edges = new Edges(previous.length)
   for (let node = 0; node < previous.length; node++) {
@@ -141,18 +141,24 @@ export const findPath = (
   return undefined
 }
 
-/** One transaction comes before another one. */
+/** An edge of a proof: `from` precedes `to`. */
 export interface Step {
   readonly from: number
-  /** Or INITIAL: nothing comes before the initial state. */
+  /** May be INITIAL, which is a violation because nothing precedes the initial state. */
   readonly to: number
   /** PROCESS, WR, WW or IMPLIED. */
   readonly relation: number
-  /** Of WR the read that saw `from`; of IMPLIED the read of `to`'s version by a transaction that had seen `from`; else NONE. */
+  /**
+   * For WR: the read that saw `from`. For IMPLIED: the read of `to`'s version by a transaction that had seen `from`. Else
+   * NONE.
+   */
   readonly read: number
 }
 
-/** The steps of a path of transactions, those in one session as one. @param shows whether a read saw a transaction */
+/**
+ * Converts a path of transactions to steps, merging consecutive program-order steps.
+ * @param shows whether a read observed a given transaction
+ */
 export const stepsAlong = (
   history: SessionHistory,
   pairs: Implied,
@@ -170,7 +176,7 @@ export const stepsAlong = (
   return steps
 }
 
-/** Why one transaction comes before another one; what was read says more than what it implies. O(pairs) */
+/** Explains one edge. Prefers reads-from, then program order, then an implied constraint. O(pairs) */
 const stepBetween = (
   { firstRead, previous }: SessionHistory,
   pairs: Implied,
@@ -193,7 +199,10 @@ export const impliedStep = ({ from, to, read }: Implied, at: number): Step => ({
   read: read[at]!,
 })
 
-/** Cycles of sessions, reads and further pairs: at most so many, and how many there are. O(transactions + reads + pairs) */
+/**
+ * Finds cycles in program order, reads-from and `pairs`. Returns up to `most` and their total. O(transactions + reads +
+ * pairs)
+ */
 export const findCycles = (
   history: SessionHistory,
   pairs: Implied,
@@ -203,7 +212,7 @@ export const findCycles = (
   const { cycles, total } = cyclesOf(digraph(edgesOf(orderOfReads(history), pairs)), most)
   return {
     cycles: cycles.map((cycle) => {
-      // Begins where a session is entered, so that no run of a session is cut in two.
+      // Rotate the cycle to start where it enters a session, so that consecutive program-order steps can be merged.
       const begin = cycle.findIndex((one, at) => previous[one] !== cycle.at(at - 1))
       const turned = [...cycle.slice(begin), ...cycle.slice(0, begin)]
       return stepsAlong(history, pairs, [...turned, turned[0]!])

@@ -1,12 +1,17 @@
 /**
- * Causal memory and PRAM: one order of the writes for each session that explains all its reads together. For
- * causal memory (Ahamad et al. 1995) the order holds program order and reads-from of all sessions, for PRAM
- * (Lipton and Sandberg 1988) only program order.
+ * Decides causal memory and PRAM: whether each session has one order of the writes that explains all of its reads. For
+ * causal memory (Ahamad et al. 1995) the order must extend the program order and reads-from of all sessions; for PRAM
+ * (Lipton and Sandberg 1988), only their program order.
  *
- * Where a write stands before a read of another write of its key, it stands before that write as well. Such pairs
- * are added until there are no more (the relation HB of Bouajjani et al., POPL 2017, section 5). There is an order
- * exactly when that ends without a cycle, and without a write before a read of the initial value;
- * docs/algorithms.md has the proof. Each round costs O(n · sessions); few rounds are the rule.
+ * If a write w precedes a read that returned another write w' of the same key, then w must also precede w'. Such constraints
+ * are added in rounds until a fixed point is reached (the relation HB of Bouajjani et al., POPL 2017, section 5). An order
+ * exists exactly when the result has no cycle and no write precedes a read of its key's initial value; docs/algorithms.md
+ * has the proof.
+ *
+ * Example: A writes x = 1. B writes x = 2, reads 1, then reads 2. B's first read puts 2 before 1, and its second read puts 1
+ * before 2: a cycle.
+ *
+ * Each round costs O(n · sessions), and a few rounds usually suffice.
  */
 import { NONE } from '../../core/history/history.ts'
 import { keepingViolations, type Meter } from '../../shared/limits.ts'
@@ -19,7 +24,7 @@ import { checkCausality, endsOf, findThinAir, stepsFrom, withReasons } from './p
 import { findCycles, INITIAL, orderOfReads, withPairs } from './session-history.ts'
 import { isWrite, type Sessions } from './sessions.ts'
 
-/** Rounds after which one order for all sessions is given up. */
+/** The maximum number of rounds spent looking for a single order that serves all sessions. */
 const ROUNDS_FOR_ALL = 8
 
 /** Violations of causal memory. @throws OutOfLimits */
@@ -36,7 +41,7 @@ export const checkPram = (sessions: Sessions, meter: Meter): Found => {
   return checkEachSession(sessions, readsOfOneSession(sessions), 'pram', 'pram', meter)
 }
 
-/** The operations of one session and the writes of the others. */
+/** Returns a function that restricts the history to one session's operations and the other sessions' writes. */
 const readsOfOneSession = (sessions: Sessions): ((own: number) => Sessions) => {
   const { size, session } = sessions
   const { offset, items } = bucketSort(session, sessions.sessions)
@@ -69,7 +74,7 @@ const checkEachSession = (
   meter: Meter,
 ): Found => {
   const findings: Finding[] = []
-  // One order that explains the reads of all is one for each; sequentially consistent histories have it.
+  // Fast path: a single order that explains all reads serves every session. Sequentially consistent histories have one.
   const writes = new LastWrites(sessions)
   if (explain(sessions, undefined, ROUNDS_FOR_ALL, writes, meter) === 'explained')
     return { findings, total: 0 }
@@ -93,7 +98,7 @@ const checkEachSession = (
   return { findings, total: findings.length }
 }
 
-/** Why no order explains the reads: a cycle of the relation and the pairs, or a write before a read of the initial value. */
+/** Why no order explains the reads: a cycle that the constraints close, or a write before a read of the initial value. */
 interface Unexplained {
   readonly pairs: Implied
   /** How many pairs there were when each round began. */
@@ -102,7 +107,7 @@ interface Unexplained {
   readonly by?: number
 }
 
-/** @param observer the session whose reads must be explained, if not those of all */
+/** Adds constraints up to a fixed point. @param observer the session whose reads must be explained; undefined for all sessions */
 const explain = (
   sessions: Sessions,
   observer: number | undefined,

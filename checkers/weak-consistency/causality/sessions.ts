@@ -1,10 +1,10 @@
 /**
- * A history of registers as sessions: operations in program order, and the write that each read saw. Real time
- * plays no part.
+ * Converts a register history to sessions: operations in program order, and the write that each read saw. Real time is
+ * ignored.
  *
- * If several operations installed the value that an operation observed, the observation is left out. A violation
- * without it is one with it, and without a violation the verdict is unknown. An operation of unknown outcome
- * counts if an operation that happened observed its value (docs/algorithms.md explains why).
+ * If several operations wrote the value that a read returned, the read is dropped. A violation among the remaining
+ * operations is still a real violation; if there is none, the verdict is unknown. An indeterminate operation is included if
+ * an operation that took effect observed its value (docs/algorithms.md explains why).
  */
 
 import { INFO, INVOKE, NONE } from '../../core/history/history.ts'
@@ -20,14 +20,17 @@ export const THIN_AIR = -3
 /** More than one operation installed the value. */
 const AMBIGUOUS = -4
 
-/** Each operation is a transaction of its own, with one read at most: `source` has one entry an operation, which may be THIN_AIR or NONE. */
+/**
+ * Each operation is its own transaction with at most one read, so `source` has one entry per operation (possibly THIN_AIR or
+ * NONE).
+ */
 export interface Sessions extends SessionHistory {
   readonly registers: Registers
-  /** How many operations there are. */
+  /** The number of operations. */
   readonly size: number
   /** The number of each operation in `registers`. */
   readonly row: Int32Array
-  /** Why there may be violations that these sessions do not show, or undefined. */
+  /** Set if reads were dropped, which may hide violations; gives the reason. */
   readonly hidden: Doubt | undefined
 }
 
@@ -50,8 +53,8 @@ export const sessionsOf = (registers: Registers): Sessions => {
 }
 
 /**
- * The sessions with some of their operations alone, less the indeterminate ones that did not have to
- * happen then. An observation whose source is not among them is left out. `some` is ascending. O(n)
+ * Restricts the sessions to the operations in `some`, which must be ascending. Drops indeterminate operations that no
+ * remaining read proves to have taken effect, and ignores reads whose source is gone. O(n)
  */
 export const restrict = (sessions: Sessions, some: readonly number[]): Sessions => {
   const { registers, source, hidden } = sessions
@@ -104,7 +107,7 @@ const sessionsWith = (
   }
 }
 
-/** Whether only reads of its value show that the operation happened. */
+/** Whether the operation's outcome is unknown, so that only a read of its value shows that it took effect. */
 export const indeterminate = ({ registers, row }: Sessions, op: number): boolean =>
   registers.end[row[op]!] === NEVER
 
@@ -119,7 +122,7 @@ const withoutUnseen = (sessions: Sessions, some: readonly number[]): readonly nu
   return happened.size === some.length ? some : some.filter((op) => happened.has(op))
 }
 
-/** The source of each observation as a row, or AMBIGUOUS. */
+/** By row: the row that wrote the observed value, or INITIAL, THIN_AIR, AMBIGUOUS or NONE. */
 const sourcesOf = (registers: Registers): Int32Array => {
   const { observed, installed, versions, size } = registers
   const uncounted = reinstalled(registers)
@@ -151,8 +154,8 @@ const sourcesOf = (registers: Registers): Int32Array => {
 }
 
 /**
- * The versions of indeterminate compare-and-sets from a value to itself. They are not among the operations
- * of registers, which they do not change in any order of all operations; but here they would be writes.
+ * The versions written by indeterminate compare-and-sets from a value to itself. `Registers` omits these operations because
+ * they change nothing in a total order, but under weak consistency they count as writes.
  */
 const reinstalled = ({ history, versions }: Registers): number[] => {
   const { columns, fs, keys, length } = history
@@ -171,7 +174,7 @@ const reinstalled = ({ history, versions }: Registers): number[] => {
   return found
 }
 
-/** Why an observation is left out, for the first one that is; takes them out of `sources`. */
+/** Removes ambiguous reads from `sources`. Returns the reason why violations may be hidden, if there is one. */
 const leaveOut = (
   registers: Registers,
   sources: Int32Array,
@@ -207,7 +210,7 @@ const untold = (registers: Registers): string | undefined => {
   return undefined
 }
 
-/** Operations with an end, and indeterminate ones whose value was observed by one that happened. */
+/** Marks the operations that took effect: the completed ones, and the indeterminate ones that a marked operation observed. */
 const happenedOf = ({ size, end }: Registers, sources: Int32Array): Uint8Array => {
   const happened = new Uint8Array(size)
   for (let row = 0; row < size; row++) {
@@ -218,7 +221,10 @@ const happenedOf = ({ size, end }: Registers, sources: Int32Array): Uint8Array =
   return happened
 }
 
-/** Some operations and the reads that show that the indeterminate ones happened, each once, ascending. O(n) */
+/**
+ * Adds to `ops` the reads that prove that its indeterminate operations took effect. The result is sorted and has no
+ * duplicates.
+ */
 export const withWitnesses = (sessions: Sessions, ops: readonly number[]): number[] => {
   const all = new Set(ops)
   const isSeen = (op: number): boolean =>

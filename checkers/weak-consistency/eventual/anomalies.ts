@@ -1,6 +1,6 @@
 /**
- * Collects the anomalies of eventual consistency by cell, and describes each type in one sentence with the
- * fewest operations that prove it for one cell.
+ * Collects violations of eventual consistency by cell. Each anomaly type is reported once, with a short proof for one
+ * example cell.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -36,10 +36,10 @@ export class Findings {
     this.divergences.push({ cell, pair })
   }
 
-  /** Records that these replicas agree on a state to which no order of the updates leads. */
+  /** Records that these replicas agree on a state that no order of the updates produces. */
   noteWrongState(cell: number, state: number, sites: readonly ReplicaReads[]): void {
     const { type } = this.cells.contradiction(cell, state) ?? {}
-    // A state without any update is reported as a phantom.
+    // A state that no update produces is reported as a phantom instead.
     if (type === undefined) return
     appendTo(this.wrong, type, { cell, state, site: sites[0]!, sites: sites.length })
   }
@@ -133,7 +133,7 @@ export class Findings {
     return `${cells.length} (${abbreviateList(names)})`
   }
 
-  /** `(process 3, read at 12.410 s)` */
+  /** `(process 3's read of 12.410 s)` */
   private at(read: number): string {
     const { history, reads } = this.cells
     const { start } = reads[read]!

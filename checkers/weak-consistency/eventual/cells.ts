@@ -1,9 +1,10 @@
 /**
- * A cell is the smallest thing with a state of its own: an element of a set (absent or present) or a register.
- * A state may be the last one if some order of all acknowledged updates, and any of unknown outcome, ends in
- * it. With `order: 'realtime'` updates that did not overlap keep their order; with `'any'` they need not (the
- * arbitration of Burckhardt, "Principles of Eventual Consistency", 2014, ch. 5). `'session'` is between them, for
- * registers: a write comes after the values that its own process had read or written before. For sets it is `'any'`.
+ * A cell is the smallest unit with its own state: a register, or one element of a set (absent or present). A final state is
+ * legal if it results from some order of all acknowledged updates and any subset of the indeterminate ones. The `order`
+ * option restricts that order:
+ * - `realtime`: updates that did not overlap keep their order.
+ * - `any`: no restriction (the arbitration of Burckhardt, "Principles of Eventual Consistency", 2014, ch. 5).
+ * - `session`: a register write follows the values that its process had read or written. For sets it is the same as `any`.
  */
 import { type History, NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
@@ -14,7 +15,7 @@ export type Order = 'realtime' | 'session' | 'any'
 /** The state of a cell if concurrent last reads of the replica differ. */
 export const UNSETTLED = -1
 
-/** `end` of states that no update leads to, and of the initial ones. */
+/** Values of `end` for states that no update produces, and for initial states. */
 const UNWRITTEN = -2
 const INITIAL = -1
 
@@ -44,15 +45,15 @@ export abstract class Cells {
   acknowledged = 0
   /** By cell: the invocation of the acknowledged update that was invoked last, or NONE. */
   protected readonly acked: Int32Array
-  /** By state: the end of the last of its updates, and the invocation of this update, or NONE. */
+  /** By state: the latest completion of an update that produces it (`end`), and that update's invocation or NONE (`last`). */
   private readonly end: Int32Array
   protected readonly last: Int32Array
   /** By state: the invocation of its first update, or NONE. */
   protected readonly first: Int32Array
-  /** By state: the number of its updates, and of those of unknown outcome. */
+  /** By state: the number of updates that produce it (`updates`), and how many of them are indeterminate (`open`). */
   protected readonly updates: Int32Array
   private readonly open: Int32Array
-  /** By state: whether a read returned it before the history was at rest. */
+  /** By state: whether a read returned it before the history became quiescent. */
   protected readonly early: Uint8Array
   private readonly updatedKeys: Uint8Array
 
@@ -87,20 +88,20 @@ export abstract class Cells {
     return this.order === 'realtime' ? end >= this.acked[cell]! : end !== INITIAL
   }
 
-  /** Whether an update of unknown outcome may have caused the state after the history came to rest. */
+  /** Whether an indeterminate update may have produced the state after the history became quiescent. */
   late(cell: number, state: number): boolean {
     return this.open[state]! > 0 && (this.early[state] === 0 || this.mayReturn(cell, state))
   }
 
-  /** Whether a state that was seen may have been replaced, and caused again. */
+  /** Whether a state that was already read may have been overwritten and then produced again. */
   protected abstract mayReturn(cell: number, state: number): boolean
   /** The cells of a key that an update or a last read contains. */
   abstract cellsOf(key: number): Iterable<number>
-  /** Selects the replicas of a key that `state` and `differs` are about. */
+  /** Selects the key and the replicas that later calls of `state` and `differs` refer to. */
   abstract visit(key: number, sites: readonly ReplicaReads[]): void
   /** The last state of a cell at a selected replica, or UNSETTLED. */
   abstract state(cell: number, site: number): number
-  /** Whether a final read shows another state than the selected replicas, which agree. */
+  /** Whether a read differs from the state that the selected replicas agree on. */
   abstract differs(key: number, read: number): boolean
   /** `element 3` or `x`. */
   abstract name(cell: number): string
@@ -111,7 +112,7 @@ export abstract class Cells {
   /** Why the updates rule out a last state; undefined if no update could lead to it. */
   abstract contradiction(cell: number, state: number): Contradiction | undefined
 
-  /** Updates come in the order of their invocations. @param end NEVER for an unknown outcome */
+  /** Must be called in invocation order. @param end NEVER if the update is indeterminate */
   protected noteUpdate(key: number, cell: number, state: number, start: number, end: number): void {
     this.attempted++
     this.updatedKeys[key] = 1

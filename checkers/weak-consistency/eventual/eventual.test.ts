@@ -45,14 +45,14 @@ test('statistics count each type of anomaly under its name', () => {
 })
 
 describe('replicas are eventually consistent when', () => {
-  test('stale reads come before the history is at rest, and all agree afterwards', () => {
+  test('stale reads occur only before quiescence, and the final reads agree', () => {
     const text = [...done('n1', 0, 'add', 1), ...read('n2', 1, []), ...done('n1', 0, 'add', 2)]
     const final = [...read('n1', 0, [1, 2]), ...read('n2', 1, [2, 1])]
     expect(judge(...text, ...final)).toMatchObject({ valid: true, stats: { convergenceMs: 0 } })
   })
 
   // Vogels 2009, "Eventually Consistent", §Client-side consistency: the inconsistency window.
-  test('a replica catches up within the window: its last read counts', () => {
+  test('a lagging replica has caught up by its last read', () => {
     const text = [...done('n1', 0, 'write', 5), ...read('n2', 1, null), ...read('n1', 0, 5)]
     expect(judge(...text, ...read('n2', 1, 5))).toMatchObject({
       valid: true,
@@ -65,7 +65,7 @@ describe('replicas are eventually consistent when', () => {
     expect(judge(...text, ...read('n1', 0, []), ...read('n2', 1, [])).valid).toBe(true)
   })
 
-  test('concurrent writes end in either of them', () => {
+  test('they agree on either of two concurrent writes', () => {
     const text = [
       'n1 0 invoke write 1',
       'n2 1 invoke write 2',
@@ -76,7 +76,7 @@ describe('replicas are eventually consistent when', () => {
       expect(judge(...text, ...read('n1', 0, value), ...read('n2', 1, value)).valid).toBe(true)
   })
 
-  test('clocks of replicas decide, and that order may be any', () => {
+  test('the earlier write wins and the order option is "any"', () => {
     const text = [...done('n1', 0, 'write', 1), ...done('n2', 1, 'write', 2)]
     const history = at(...text, ...read('n1', 0, 1), ...read('n2', 1, 1))
     expect(eventualWith({ order: 'any' })(history, unlimited).valid).toBe(true)
@@ -86,7 +86,7 @@ describe('replicas are eventually consistent when', () => {
 
 describe('replicas are not eventually consistent when', () => {
   // DeCandia et al., "Dynamo", SOSP 2007, §4.4: a deleted item of the shopping cart comes back.
-  test('a removed element is there again: it is resurrected', () => {
+  test('a removed element reappears (resurrected)', () => {
     const text = [...done('n1', 0, 'add', 1), ...done('n2', 1, 'remove', 1)]
     const [anomaly] = found(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
     expect(anomaly).toMatchObject({ type: 'resurrected', ops: [0, 2, 4], elements: [1] })
@@ -98,13 +98,13 @@ describe('replicas are not eventually consistent when', () => {
   })
 
   // Kingsbury, "Call me maybe: Cassandra" (2013): acknowledged writes that no replica shows in the end.
-  test('no replica shows an acknowledged element: it is lost', () => {
+  test('every replica lacks an acknowledged element (lost)', () => {
     const text = [...done('n1', 0, 'add', 1), ...done('n1', 0, 'add', 2)]
     const [anomaly] = found(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [2, 4], elements: [2] })
   })
 
-  test('all replicas fall back to a value that was overwritten: the write is lost', () => {
+  test('all replicas revert to an overwritten value (lost)', () => {
     const text = [...done('n1', 0, 'write', 1), ...done('n2', 1, 'write', 2)]
     const [anomaly] = found(judge(...text, ...read('n1', 0, 1), ...read('n2', 1, 1)))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [0, 2, 4], elements: ['the register'] })
@@ -115,7 +115,7 @@ describe('replicas are not eventually consistent when', () => {
   })
 
   // Terry et al., "Managing Update Conflicts in Bayou", SOSP 1995, §1: replicas must converge.
-  test('two replicas differ in the end: they have diverged', () => {
+  test('the final reads of two replicas differ (divergence)', () => {
     const text = [...done('n1', 0, 'add', 1), ...read('n1', 0, [1]), ...read('n2', 1, [])]
     const [anomaly, ...others] = found(judge(...text))
     expect(others).toEqual([])
@@ -126,7 +126,7 @@ describe('replicas are not eventually consistent when', () => {
     )
   })
 
-  test('a third replica differs, whatever explains the difference between two of them', () => {
+  test('a third replica diverges, although an indeterminate write explains the difference between the other two', () => {
     const text = [...done('n0', 0, 'write', 2), 'n0 0 invoke write 3', 'n0 0 info write 3']
     const late = [...read('n0', 1, 3), ...read('n2', 3, 2)]
     expect(judge(...text, ...late).valid).toBe('unknown')
@@ -146,7 +146,7 @@ describe('replicas are not eventually consistent when', () => {
     expect(found(judge(...text, ...read('n2', 1, [])))[0]?.type).toBe('divergence')
   })
 
-  test('a read holds what nobody added, or an element twice', () => {
+  test('a read returns an element that was never added (phantom), or one element twice (duplicated)', () => {
     const text = [...done('n1', 0, 'add', 1), ...read('n1', 0, [1, 1, 7])]
     expect(found(judge(...text))).toMatchObject([
       { type: 'phantom', ops: [2], elements: [7] },
@@ -154,7 +154,7 @@ describe('replicas are not eventually consistent when', () => {
     ])
   })
 
-  test('a key of many is lost, and only that one', () => {
+  test('a write to one of several keys is lost; only that key is reported', () => {
     const write = (key: string) => [`n1 0 invoke write@${key} 1`, `n1 0 ok write@${key} 1`]
     const text = [...write('x'), ...write('y'), ...read('n1', 0, 1, '@x')]
     const [anomaly] = found(judge(...text, ...read('n1', 0, null, '@y')))
@@ -162,7 +162,7 @@ describe('replicas are not eventually consistent when', () => {
   })
 })
 
-describe('in the order of sessions, a register', () => {
+describe('with the order "session", a register', () => {
   const inSessions = (...text: readonly string[]) =>
     eventualWith({ order: 'session' })(at(...text), unlimited)
   const [first, second] = [done('n1', 0, 'write', 1), done('n1', 1, 'write', 2)]
@@ -184,7 +184,7 @@ describe('in the order of sessions, a register', () => {
   })
 })
 
-describe('it is unknown when', () => {
+describe('the verdict is unknown when', () => {
   const fault: EventInput = {
     process: 'nemesis',
     type: 'invoke',
@@ -226,7 +226,7 @@ describe('it is unknown when', () => {
     })
   })
 
-  test('the reads come before the time of grace is over', () => {
+  test('the last reads come before the grace period ends', () => {
     const text = [...done('n1', 0, 'add', 1), ...read('n1', 0, [1]), ...read('n2', 1, [])]
     const graceful = eventualWith({ graceMs: 1000 })
     expect(graceful(at(...text), unlimited)).toMatchObject({
@@ -234,7 +234,7 @@ describe('it is unknown when', () => {
     })
   })
 
-  test('the limits end it', () => {
+  test('a limit is exceeded', () => {
     const limits = { exceeded: () => 'beyond the memory limit' }
     expect(eventual(at(...read('n1', 0, [])), limits)).toMatchObject({
       reason: 'beyond the memory limit',
@@ -248,7 +248,7 @@ const departuresFound = (verdict: Verdict): readonly string[] =>
 const orders = fc.constantFrom('any' as const, 'realtime' as const)
 
 describe.each(['set', 'register'] as const)('on random histories of a %s', (kind) => {
-  test('it finds exactly what the definition finds, in either order', () => {
+  test('the checker finds exactly the anomalies that the definition gives, for the orders "any" and "realtime"', () => {
     fc.assert(
       fc.property(replicaHistories(kind), orders, (history, order) => {
         const verdict = eventualWith({ order })(history, unlimited)
@@ -264,7 +264,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
     )
   })
 
-  test('every proof departs by itself, and without any of its operations it does not', () => {
+  test('every proof is a violation by itself, and is minimal', () => {
     fc.assert(
       fc.property(replicaHistories(kind), (history) => {
         for (const { type, ops } of found(eventual(history, unlimited))) {

@@ -1,21 +1,20 @@
 /**
- * Eventual consistency (Vogels, "Eventually Consistent", CACM 2009; Burckhardt, "Principles of Eventual
- * Consistency", 2014): once all faults are healed and no update is pending, all replicas show the same state,
- * and the acknowledged updates lead to it. The last reads of each replica count: of each node that the history
- * names, else of each process.
+ * Eventual consistency (Vogels, "Eventually Consistent", CACM 2009; Burckhardt, "Principles of Eventual Consistency", 2014):
+ * once all faults are healed and no update is pending, all replicas agree on a state that includes every acknowledged
+ * update. The checker compares the final reads of the replicas. A replica is a node, or a process if the history names no
+ * nodes.
  *
  * - `divergence`: two replicas show different states in the end.
  * - `lost`: they agree, and an acknowledged update is missing.
- * - `resurrected`: they agree on an element whose adds had all completed before an acknowledged remove was
- *   invoked.
- * - `phantom`: a read held what no update could have put there.
- * - `duplicated`: a read held an element twice.
+ * - `resurrected`: they agree on an element whose adds had all completed before an acknowledged remove was invoked.
+ * - `phantom`: a read returned a value that no update could have produced.
+ * - `duplicated`: a read returned an element twice.
  *
- * The verdict is `unknown` if concurrent last reads of one replica differ, if an update of unknown outcome may
- * explain a difference, if a fault was not healed, or if a replica was not read in the end.
+ * The verdict is `unknown` if concurrent last reads of one replica differ, if an update of unknown outcome may explain a
+ * difference, if a fault was not healed, or if a replica has no final read.
  *
- * Jepsen's `set` and `set-full` check only the last of all reads, whichever node it came from. O(n log n) in
- * operations and elements of reads, and O(nodes) for each element.
+ * Jepsen's `set` and `set-full` check only the last of all reads, whichever node it came from. O(n log n) in operations and
+ * elements of reads, and O(nodes) for each element.
  */
 import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
 import { type History, NEMESIS, OK } from '../../core/history/history.ts'
@@ -43,11 +42,11 @@ import { RegisterCells } from './registers.ts'
 import { SetCells } from './sets.ts'
 
 export interface EventualOptions {
-  /** How long the system may take to converge; earlier reads do not count. 0 unless given. */
+  /** How long the system may take to converge; earlier reads do not count. Defaults to 0. */
   readonly graceMs?: number | undefined
   /**
-   * Whether updates that did not overlap take effect in real-time order (the default), or in `any` order, as
-   * with clocks of replicas. `session`: a write to a register follows only what its own process had seen.
+   * Whether updates that did not overlap take effect in real-time order (the default), or in `any` order, as when replica
+   * clocks order them. `session`: a write to a register follows only what its own process had seen.
    */
   readonly order?: Order | undefined
 }
@@ -80,7 +79,7 @@ export const eventualWith = ({ graceMs = 0, order = 'realtime' }: EventualOption
 
 export const eventual: Checker = eventualWith({})
 
-/** Whether the history is one of sets: by its updates or, without any, by whether reads return lists. */
+/** Whether this is a set history, judging by its updates or, if there are none, by whether reads return lists. */
 const isSet = ({ fs, columns: { type, value, process } }: History): boolean =>
   fs.includes('add') ||
   fs.includes('remove') ||
@@ -148,7 +147,7 @@ class ReplicaComparison {
     return true
   }
 
-  /** Compares the settled replicas in pairs: a third one must not hide what two of them show. */
+  /** Compares the settled replicas pairwise, so that an unsettled replica cannot hide a divergence between two others. */
   private compareInPairs(cell: number, sites: readonly ReplicaReads[]): void {
     const { cells, findings } = this
     const settled = sites
@@ -165,7 +164,7 @@ class ReplicaComparison {
     else this.unresolved.push(cells.name(cell))
   }
 
-  /** Two replicas whose states differ although no update of unknown outcome can have come between their reads. */
+  /** Finds two replicas whose difference no indeterminate update between their reads can explain. */
   private contradictoryPair(
     cell: number,
     settled: readonly Shown[],
@@ -216,8 +215,8 @@ export default {
 } satisfies CheckerPlugin
 
 /**
- * How long the replicas took to agree after the history came to rest: until the invocation of the last read
- * that did not show the final state, which is a lower bound.
+ * A lower bound on the convergence time: from quiescence to the invocation of the last read that did not return the final
+ * state.
  */
 export const measureConvergence = (
   cells: Cells,

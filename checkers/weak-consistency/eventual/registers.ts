@@ -1,4 +1,4 @@
-/** Registers as cells. The last value must be one whose write no acknowledged write certainly followed. */
+/** Registers as cells. A value may be final only if no acknowledged write is known to follow its write. */
 import { type History, NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
 import type { Meter } from '../../shared/limits.ts'
@@ -52,7 +52,7 @@ export class RegisterCells extends Cells {
     return super.possible(cell, state) && this.findReplacement(state) === undefined
   }
 
-  /** A value that is written more than once may have returned. */
+  /** A value that was written more than once may have been restored, so it never counts as replaced. */
   private findReplacement(state: number): Replacement | undefined {
     return this.updates[state] === 1 && state >= this.keys ? this.replaced.get(state) : undefined
   }
@@ -123,13 +123,13 @@ export class RegisterCells extends Cells {
   }
 }
 
-/** The operations of one process, by their numbers in `Registers`: one that saw a version, and a later write. */
+/** Two operations of one process, as rows of `Registers`: `knew` read or wrote a version, and `write` overwrote it. */
 interface Replacement {
   readonly knew: number
   readonly write: number
 }
 
-/** The versions that a process had read or written before one of its own writes was acknowledged. O(n). */
+/** Finds the versions that a process read or wrote and then overwrote with an acknowledged write. O(n). */
 const findReplaced = (all: Registers, meter: Meter): ReadonlyMap<number, Replacement> => {
   const { key, process, end, observed, installed, versions } = all
   const replaced = new Map<number, Replacement>()

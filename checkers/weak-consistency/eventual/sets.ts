@@ -14,7 +14,7 @@ import type { Versions } from '../../shared/registers/versions.ts'
 import { readSetHistory } from '../../shared/set-history.ts'
 import { Cells, type Contradiction, type Order, UNSETTLED } from './cells.ts'
 
-/** An element has two states next to each other. */
+/** Each element has two states, with consecutive numbers. */
 const absent = (cell: number): number => cell * 2
 const present = (cell: number): number => cell * 2 + 1
 const isPresent = (state: number): boolean => state % 2 === 1
@@ -24,7 +24,7 @@ export class SetCells extends Cells {
   private readonly elements: Versions
   private readonly held: Int32Array[]
   private readonly cellsByKey: readonly number[][]
-  /** Elements of which an add failed. */
+  /** Elements with at least one failed add. */
   private readonly failed = new Set<number>()
   /** By selected replica: how many of its last reads hold each cell. */
   private counts: Int32Array[] = []

@@ -12,18 +12,18 @@ const judge = (name: string, ...text: readonly string[]) => {
   return atLevel(name, plugin.check)(lines(...text), unlimited)
 }
 
-describe('a level that repeated values keep from deciding', () => {
+describe('a level that is undecided because of repeated values', () => {
   const twice = ['0 invoke write 2', '0 ok write 2', '0 invoke write 2', '0 ok write 2']
-  test('is kept where a stronger one is', () => {
+  test('is valid if a stronger level is valid', () => {
     for (const { name } of levels)
       expect(judge(name, ...twice, '0 invoke read', '0 ok read 2').valid).toBe(true)
   })
-  test('is kept where the strongest is, also off the spectrum', () => {
+  test('is valid if the history is linearizable, even if the level is not on the spectrum', () => {
     const checker = atLevel('bounded-staleness', boundedStaleness({}))
     const history = lines(...twice, '0 invoke read', '0 ok read 2')
     expect(checker(history, unlimited).valid).toBe(true)
   })
-  test('is broken where a weaker one is', () => {
+  test('is violated if a weaker level is violated', () => {
     const forgotten = ['1 invoke write 3', '1 ok write 3', '1 invoke read', '1 ok read null']
     const read = ['2 invoke read', '2 ok read 2']
     const verdict = judge('causal', ...twice, ...read, ...forgotten)
@@ -31,7 +31,7 @@ describe('a level that repeated values keep from deciding', () => {
   })
 })
 
-test('no level says of repeated values what contradicts another', () => {
+test('with repeated values, the verdicts respect the implications between levels', () => {
   const histories = weakHistories({ operations: 7, unique: false, indeterminate: 2 })
   fc.assert(
     fc.property(histories, (history) => {

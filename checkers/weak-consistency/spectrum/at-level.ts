@@ -1,6 +1,6 @@
 /**
- * Checks one consistency level with the help of the others. If the level cannot decide, as with repeated
- * values, a valid stronger level makes it valid, and a violated weaker level makes it violated.
+ * Checks one consistency level with the help of the others. If its own checker returns unknown, for example because values
+ * repeat, the history is still valid if it satisfies a stronger level, and invalid if it violates a weaker one.
  */
 import type { Checker, Limits, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -9,7 +9,7 @@ import casRegister from '../../models/cas-register.ts'
 import { limitPolls } from '../../strong-consistency/sequential/decide-sequential.ts'
 import { type Level, levels, strongerThan, weakerThan } from './levels.ts'
 
-/** How often each other level may check its limits: about ten seconds. */
+/** The budget for each other level, counted in limit checks: about ten seconds. */
 const POLLS = 1000
 
 export const atLevel = (name: string, own: Checker, model: Model = casRegister as Model): Checker =>
@@ -19,7 +19,7 @@ export const atLevel = (name: string, own: Checker, model: Model = casRegister a
     return byOthers(name, model, history, limits) ?? verdict
   }, own)
 
-/** The verdict that other levels imply, the cheap ones first. */
+/** The verdict that the other levels imply, if any. Tries the cheap levels first. */
 const byOthers = (
   name: string,
   model: Model,

@@ -23,7 +23,7 @@ const placed =
 
 class Placement {
   private readonly known = new Map<string, Verdict['valid']>()
-  /** The verdicts of the levels that were judged. */
+  /** The verdicts of the levels that were checked directly rather than inferred. */
   private readonly verdicts = new Map<string, Verdict>()
 
   constructor(

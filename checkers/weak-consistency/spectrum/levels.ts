@@ -16,13 +16,13 @@ import pram from '../pram.ts'
 import readYourWrites from '../read-your-writes.ts'
 import writesFollowReads from '../writes-follow-reads.ts'
 
-/** A checker that judges against a model. */
+/** A checker plugin that accepts a model. */
 type LevelPlugin = CheckerPlugin & Required<Pick<CheckerPlugin, 'against'>>
 
 export interface Level {
   readonly name: string
   readonly plugin: LevelPlugin
-  /** The next weaker levels: whatever keeps this one keeps them. */
+  /** The next weaker levels. A history that satisfies this level satisfies them too. */
   readonly implies: readonly string[]
 }
 
@@ -44,7 +44,7 @@ export const levels: readonly Level[] = [
     plugin: causalConvergence,
     implies: ['causal', 'writes-follow-reads', 'monotonic-writes'],
   },
-  // Two concurrent writes may be read now in one order, now in the other: reads may go back.
+  // Does not imply monotonic reads: a session may alternate between two concurrent writes.
   { name: 'causal', plugin: causal, implies: ['read-your-writes'] },
   {
     name: 'pram',

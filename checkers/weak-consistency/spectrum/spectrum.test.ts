@@ -21,7 +21,7 @@ const valid = ({ plugin }: Level, history: History) => plugin.check(history, unl
 const names = (of: readonly Level[]) => of.map(({ name }) => name)
 
 describe('the spectrum', () => {
-  test('has no level that breaks what a stronger one, kept, implies', () => {
+  test('never has a satisfied level that implies a violated one', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const broken = levels.filter((level) => valid(level, history) === false)
@@ -36,7 +36,7 @@ describe('the spectrum', () => {
     )
   })
 
-  test('says what the levels say one by one', () => {
+  test('agrees with checking each level separately', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const kept = levels.filter((level) => valid(level, history) === true)
@@ -59,7 +59,7 @@ describe('the spectrum', () => {
     )
   })
 
-  test('shows a proof for each of the weakest levels broken', () => {
+  test('shows a proof for each of the weakest violated levels', () => {
     const verdict = spectrum.check(
       lines(
         ...['0 invoke write@x 1', '0 ok write@x 1', '0 invoke read@x', '0 ok read@x null'],
@@ -79,7 +79,7 @@ describe('the spectrum', () => {
     ])
   })
 
-  test('does not take causal consistency for monotonic reads', () => {
+  test('does not infer monotonic reads from causal consistency', () => {
     const verdict = spectrum.check(
       lines(
         ...['0 invoke write@x 1', '0 ok write@x 1', '1 invoke write@x 2', '1 ok write@x 2'],
@@ -94,13 +94,13 @@ describe('the spectrum', () => {
     })
   })
 
-  test('is not known for a model that is no register', () => {
+  test('rejects a model that is not a register', () => {
     const verdict = spectrum.against(queue)
     expect(verdict).toBe('only histories of registers can be placed, and the model queue is none')
   })
 })
 
-describe('a store keeps what it promises', () => {
+describe('a simulated store satisfies its promised level, but not other levels', () => {
   const promises: Readonly<Record<StoreKind, readonly string[]>> = {
     atomic: ['linearizable'],
     sequential: ['sequential'],
@@ -130,7 +130,7 @@ describe('a store keeps what it promises', () => {
     ['causal-memory', 'causal-convergence'],
     ['causal-convergence', 'causal-memory'],
     ['pram', 'causal'],
-  ] as const)('%s does not keep %s', (kind, name) => {
+  ] as const)('%s sometimes violates %s', (kind, name) => {
     const [level] = levels.filter((one) => one.name === name)
     const verdicts = Array.from({ length: 40 }, (_, seed) =>
       valid(level!, storeHistory(kind, seed, sizes[1]!)),

@@ -1,6 +1,6 @@
 /**
- * Puts each kind of anomaly of replicas into one sentence, and names the fewest operations that prove it. That a
- * state is wrong is proved by the read and all updates that it names; the read that names fewest is shown.
+ * Describes each type of strong eventual consistency anomaly in one sentence, with a short proof. The proof of a wrong state
+ * is the read and all the updates that it lists, so the read with the fewest updates is shown.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { canonical, show } from '../../core/model.ts'

@@ -16,7 +16,7 @@ export interface Update {
 
 /** The states that a set of updates may lead to; several if timestamps are equal. */
 export interface Expected {
-  /** @param state as the read told it */
+  /** @param state the state that the read returned */
   readonly allows: (state: unknown) => boolean
   /** `{1, 2}` */
   readonly description: string
@@ -26,9 +26,9 @@ export interface Crdt {
   readonly name: string
   /** By kind of update: its required fields beside `id`. */
   readonly updates: Readonly<Record<string, readonly string[]>>
-  /** Equal states have equal texts. */
+  /** Serializes a state so that equal states give equal strings. */
   readonly canonical: (state: unknown) => string
-  /** O(n) or O(n log n) in the updates, of which none occurs twice. */
+  /** The legal states after `updates`, which must have no duplicates. O(n log n) at most. */
   readonly expected: (updates: readonly Update[]) => Expected
 }
 
@@ -47,8 +47,8 @@ const readObserved = ({ fields }: Update): readonly Primitive[] =>
   Array.isArray(fields.observed) ? fields.observed.map(primitive) : []
 
 /**
- * Which of two timestamps is later: numbers, texts, or lists of both compared from the left, as in
- * `[12, "n1"]`. Negative, 0 or positive.
+ * Compares two timestamps; the result is positive if `a` is later. A timestamp is a number, a string, or a list of those
+ * that is compared lexicographically, such as `[12, "n1"]`.
  */
 export const compareTimestamps = (a: unknown, b: unknown): number => {
   const [left, right] = [[a].flat(), [b].flat()]
@@ -104,7 +104,7 @@ const listOf = (
     ),
 })
 
-/** Whether no update of a kind had observed an update. */
+/** Returns a predicate that is true for the updates that no update of type `kind` had observed. */
 const isLeft = (all: readonly Update[], kind: string): ((update: Update) => boolean) => {
   const gone = new Set(all.filter(({ f }) => f === kind).flatMap(readObserved))
   return ({ id }) => !gone.has(id)
@@ -113,7 +113,7 @@ const isLeft = (all: readonly Update[], kind: string): ((update: Update) => bool
 export const crdts: readonly Crdt[] = [
   counter('g-counter', 'increment'),
   counter('pn-counter', 'increment', 'decrement', 'add'),
-  // An element is there as long as one of its adds was observed by none of the removes (§3.3.5).
+  // An element is present if it has an add that no remove observed (§3.3.5).
   listOf('or-set', { add: ['value'], remove: ['observed'] }, (all) =>
     all.filter(({ f }) => f === 'add').filter(isLeft(all, 'remove')),
   ),
@@ -121,7 +121,7 @@ export const crdts: readonly Crdt[] = [
   listOf('mv-register', { write: ['value', 'observed'] }, (all) =>
     all.filter(isLeft(all, 'write')),
   ),
-  // The latest write wins, by timestamp (§3.2.1). Equal timestamps: either of them.
+  // The latest write wins, by timestamp (§3.2.1). On a tie, either write may win.
   {
     name: 'lww-register',
     updates: { write: ['value', 'timestamp'] },
@@ -136,7 +136,7 @@ export const crdts: readonly Crdt[] = [
       }
     },
   },
-  // Registers whose latest update wins, `remove` included. `entry` names what an update concerns; the state is an object.
+  // A map of last-writer-wins registers, in which a `remove` can win too. `entry` is the map key; the state is an object.
   {
     name: 'lww-map',
     updates: { put: ['entry', 'value', 'timestamp'], remove: ['entry', 'timestamp'] },

@@ -1,23 +1,21 @@
 /**
- * Strong eventual consistency (Shapiro, Preguiça, Baquero, Zawirski: "Conflict-free Replicated Data Types", SSS
- * 2011, definition 2.3): replicas that have received the same updates have the same state at every moment, and
- * every acknowledged update is delivered to all of them eventually.
+ * Strong eventual consistency (Shapiro, Preguiça, Baquero, Zawirski: "Conflict-free Replicated Data Types", SSS 2011,
+ * definition 2.3): replicas that have received the same updates have the same state at every moment, and every acknowledged
+ * update is delivered to all of them eventually.
  *
- * An update is any operation but `read`. Its value is its id, or an object with one (`{"id": 7, "value":
- * "a"}`), to which its completion may add what the replica chose, such as a timestamp. A read completes with
- * `{"updates": …, "state": …}`: the delivered updates, as a list of ids or a version vector (an object), and
- * the state.
+ * An update is any operation but `read`. Its value is its id, or an object with one (`{"id": 7, "value": "a"}`), to which
+ * its completion may add what the replica chose, such as a timestamp. A read completes with `{"updates": …, "state": …}`:
+ * the delivered updates, as a list of ids or a version vector (an object), and the state.
  *
  * - `divergence`: two reads name the same updates and show different states.
  * - `phantom`: a read names an update that was not invoked before, or failed.
- * - `undelivered`: a last read of a replica, after the history came to rest, does not name an acknowledged
- *   update.
+ * - `undelivered`: a replica's final read, after the history became quiescent, lacks an acknowledged update.
  * - `wrong-state`, with a data type (`crdts.ts`): the state does not follow from the updates named.
- * - `reversed-timestamps`, with a data type in which the latest update wins: an update has a timestamp that is not later
- *   than that of an update which its replica had, so it is lost although it came later.
+ * - `reversed-timestamps`, with a last-writer-wins data type: an update's timestamp is not greater than that of an update
+ *   that its replica already had, so it is lost although it came later.
  *
- * Version vectors are checked for divergence only. States are compared as JSON, so lists are ordered unless the
- * data type is a set. O(n log n) in the operations and the ids that reads name.
+ * Version vectors are checked for divergence only. States are compared as JSON, so lists are ordered unless the data type is
+ * a set. O(n log n) in the operations and the ids that reads name.
  */
 import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
 import { canonical } from '../../core/model.ts'
@@ -69,7 +67,7 @@ export const strongEventualWith = ({ crdt }: StrongEventualOptions): Checker =>
 
 export const strongEventual: Checker = strongEventualWith({})
 
-/** Reads that differ from the first one with the same updates, each with that one. */
+/** Finds reads whose state differs from the first read with the same updates. Returns [first read, differing read] pairs. */
 const findDivergences = (
   { snapshots }: Replicas,
   meter: Meter,
@@ -105,7 +103,7 @@ const findWrongStates = (
   return { wrong, judged }
 }
 
-/** Acknowledged updates that a last read does not name, each with this read. */
+/** Finds acknowledged updates that a replica's final reads lack. Returns [update, read] pairs. */
 const findUndelivered = (
   replicas: Replicas,
   meter: Meter,

@@ -1,4 +1,4 @@
-/** Reads updates and snapshots of replicas from a history, ids numbered. */
+/** Extracts updates and replica snapshots from a history, and assigns each update ID a number. */
 
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { canonical, NotInModel, type Primitive, primitive } from '../../core/model.ts'
@@ -9,9 +9,9 @@ import type { Crdt, Update } from './crdts.ts'
 /** An ok read of a replica. */
 export interface Snapshot extends Read {
   readonly state: unknown
-  /** Numbers of the updates named, in order and none twice; undefined for a version vector. */
+  /** The numbers of the updates that the read lists, sorted and distinct; undefined for a version vector. */
   readonly ids: Int32Array | undefined
-  /** Equal exactly where the updates are. */
+  /** Two snapshots have the same version exactly when they list the same updates. */
   readonly version: string
 }
 
@@ -20,11 +20,11 @@ export class Replicas {
   updates = 0
   private readonly numbers = new Map<string, number>()
   private readonly names: Primitive[] = []
-  /** By id: invocation of its update, when it did not fail. */
+  /** By id: the invocation of its update, or NONE if the update failed or does not exist. */
   private readonly starts: number[] = []
   /** The ids of updates by the positions of their invocations. */
   private readonly ids = new Map<number, number>()
-  /** By id, once asked for; null when a field is unknown. */
+  /** A cache of `updateOf`, by id; null if a field is unknown. */
   private readonly known: (Update | null)[] = []
 
   constructor(
@@ -43,7 +43,7 @@ export class Replicas {
     this.snapshots.sort((a, b) => a.end - b.end)
   }
 
-  /** The id of an update. */
+  /** The original ID of the update with this number. */
   name(id: number): Primitive {
     return this.names[id]!
   }
@@ -53,7 +53,7 @@ export class Replicas {
     return this.starts[id]!
   }
 
-  /** The first id of a read that no update had by then. */
+  /** The first id in the read whose update failed, does not exist, or was invoked only after the read completed. */
   phantomOf({ ids, end }: Snapshot): number | undefined {
     return ids?.find((id) => this.starts[id] === NONE || this.starts[id]! > end)
   }
@@ -69,7 +69,7 @@ export class Replicas {
     })
   }
 
-  /** The updates that a read names, when all are known with all their fields. */
+  /** The updates that a read lists; undefined if any is a phantom or lacks a required field. */
   knownUpdates(read: Snapshot): readonly Update[] | undefined {
     if (read.ids === undefined || this.phantomOf(read) !== undefined) return undefined
     const updates: Update[] = []

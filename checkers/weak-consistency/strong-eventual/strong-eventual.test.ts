@@ -27,7 +27,7 @@ const read = (process: number, updates: unknown, state: unknown): string[] => [
 ]
 
 describe('without a data type', () => {
-  test('reads of the same updates in any order that show the same state are valid', () => {
+  test('reads that list the same updates, in any order, and show the same state are valid', () => {
     const text = ['0 invoke add 1', '0 ok add 1', '1 invoke add 2', '1 ok add 2']
     const reads = [...read(0, [1, 2], { a: 1, b: 2 }), ...read(1, [2, 1], { b: 2, a: 1 })]
     expect(strongEventual(lines(...text, ...reads), unlimited).valid).toBe(true)
@@ -47,12 +47,12 @@ describe('without a data type', () => {
     ])
   })
 
-  test('version vectors name updates as well', () => {
+  test('divergence is also found when reads list their updates as version vectors', () => {
     const text = [...read(0, { n1: 2, n2: 1 }, 'a'), ...read(1, { n2: 1, n1: 2 }, 'b')]
     expect(found(strongEventual(lines(...text), unlimited))[0]?.type).toBe('divergence')
   })
 
-  test('an update that nobody made, or that failed, is a phantom', () => {
+  test('a listed update that was never invoked, or that failed, is a phantom', () => {
     const failed = ['0 invoke add 1', '0 fail add 1']
     for (const text of [[], failed])
       expect(found(strongEventual(lines(...text, ...read(1, [1], 0)), unlimited))).toMatchObject([
@@ -60,14 +60,14 @@ describe('without a data type', () => {
       ])
   })
 
-  test('an acknowledged update that a replica does not name in the end is undelivered', () => {
+  test('an acknowledged update that is missing from the final read of a replica is undelivered', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [], 'b')]
     expect(found(strongEventual(lines(...text), unlimited))).toMatchObject([
       { type: 'undelivered', ops: [0, 4] },
     ])
   })
 
-  test('reads of another shape, and ids that are not unique, cannot be judged', () => {
+  test('malformed reads and duplicate update IDs are rejected with a reason', () => {
     const judged = (...text: readonly string[]) => strongEventual(lines(...text), unlimited)
     expect(judged('0 invoke read', '0 ok read 1')).toMatchObject({
       reason:
@@ -80,7 +80,7 @@ describe('without a data type', () => {
   })
 })
 
-describe('of a data type', () => {
+describe('with a data type', () => {
   const judge = (crdt: Crdt, ...text: readonly string[]): Verdict =>
     strongEventualWith({ crdt })(lines(...text), unlimited)
 
@@ -104,7 +104,7 @@ describe('of a data type', () => {
     ])
   })
 
-  test('equal timestamps leave the choice, but all replicas must choose the same', () => {
+  test('either write may win a timestamp tie, but all replicas must pick the same one', () => {
     const write = (process: number, value: number) =>
       update(process, 'write', { id: `w${value}`, value, timestamp: 5 })
     const text = [...write(0, 1), ...write(1, 2)]
@@ -124,7 +124,7 @@ describe('of a data type', () => {
   })
 
   // RR-7506, section 3.2.1: timestamps agree with causal order. A clock that was set back breaks this.
-  test('an update whose timestamp is not later than that of one that its client knew is lost', () => {
+  test('an update is reported if its client had already seen an update with a later timestamp', () => {
     const write = (process: number, id: string, timestamp: number) =>
       update(process, 'write', { id, value: id }, { timestamp })
     const own = [...write(0, 'a', 7), ...write(0, 'b', 3)]
@@ -171,7 +171,7 @@ describe('of a data type', () => {
     }
   })
 
-  test('a state is not judged while the part of the replica in an update is unknown', () => {
+  test('a state is not checked if it includes an indeterminate update whose timestamp is unknown', () => {
     const text = ['0 invoke write {"id":1,"value":7}', '0 info write {"id":1,"value":7}']
     expect(judge(lwwRegister, ...text, ...read(1, [1], 8))).toMatchObject({
       valid: true,
@@ -179,7 +179,7 @@ describe('of a data type', () => {
     })
   })
 
-  test('updates of another type cannot be judged', () => {
+  test('an update that the data type does not support is rejected with a reason', () => {
     expect(judge(gCounter, '0 invoke remove {"id":1}')).toMatchObject({
       reason:
         'strong-eventual cannot read this history: operation 0: f "remove": expected read, increment',
@@ -187,7 +187,7 @@ describe('of a data type', () => {
   })
 })
 
-/** The definition, read by read and pair by pair. */
+/** Brute-force divergence check over all pairs of reads. */
 const divergent = (history: History): boolean => {
   const reads = [...history.operations()].filter(({ invoke }) => invoke.f === 'read')
   const value = ({ completion }: Operation) =>
@@ -217,7 +217,7 @@ const undelivered = (history: History): boolean => {
   })
 }
 
-/** Each update against all that its client had made or read before, pair by pair. */
+/** Brute force: compares each update with every update that its client had made or read before. */
 const reversed = (history: History, { updates }: Crdt): boolean => {
   const all = [...history.operations()]
   const stampOf = ({ completion }: Operation) =>

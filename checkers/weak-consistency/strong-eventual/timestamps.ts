@@ -1,7 +1,11 @@
 /**
- * Timestamps that decide which update wins must agree with causal order: an update is later than all that its replica
- * had (Shapiro et al., RR-7506, section 3.2.1). Otherwise an acknowledged update disappears, although all replicas agree.
- * What a client was acknowledged or read at a node, the node had; only that is used.
+ * Checks that last-writer-wins timestamps respect causal order: an update's timestamp must exceed those of the updates that
+ * its replica already had (Shapiro et al., RR-7506, section 3.2.1). Otherwise an acknowledged update is lost although all
+ * replicas agree.
+ *
+ * The history does not show a replica's contents directly, so the check uses only the updates that the same client wrote or
+ * read at that node. For example, a client that reads a write with timestamp 7 and then writes with timestamp 5 at the same
+ * node has found a reversal.
  */
 import { NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import type { Meter } from '../../shared/limits.ts'

@@ -1,10 +1,16 @@
 /**
- * Decides a queue, stack or priority queue in which every element is inserted once.
+ * Decides whether a queue, stack or priority queue is linearizable when no element is inserted twice.
  *
- * Removals of unknown outcome may have removed elements that were never returned. The history is linearizable if
- * it is without these removals, and a violation if it is one even when all such elements may be gone from the
- * first of them on. Otherwise the removals get the elements that had to be gone first; if that does not work, the
- * search decides.
+ * The algorithm for each collection needs to know which element each removal took. A removal of unknown outcome may have
+ * taken any element that was never returned, so there are up to three passes:
+ * 1. Ignore these removals. If the history passes, it is linearizable.
+ * 2. Let every unreturned element leave at any time after the first such removal begins. If the history still fails, it is a
+ * violation.
+ * 3. Give each such removal one element, earliest deadline first. If the history passes, it is linearizable. Otherwise the
+ * general search decides.
+ *
+ * Example: enqueue 1, enqueue 2, a dequeue that times out, a dequeue that returns 2. Pass 1 fails because 2 overtakes 1.
+ * Pass 3 gives 1 to the dequeue that timed out, and succeeds.
  */
 import type { Model, Part } from '../../../core/model.ts'
 import type { CollectionOp } from '../../../models/shared/collection-op.ts'
@@ -16,7 +22,7 @@ import { decideStack, findStackDeadlines } from './decide-stack.ts'
 import { type Lifetimes, NOBODY, readLifetimes, type Suspects } from './lifetimes.ts'
 import { LeastAfter } from './trees.ts'
 
-/** Called between steps with the size of the tables. @throws OutOfLimits */
+/** Checks the limits between steps; `bytes` is the size of the tables. @throws OutOfLimits */
 export type Poll = (bytes: number) => void
 
 export type CollectionKind = Exclude<NonNullable<Model['collection']>, 'set'>
@@ -24,7 +30,7 @@ export type CollectionKind = Exclude<NonNullable<Model['collection']>, 'set'>
 interface Order {
   /** Undefined if the history is linearizable. */
   readonly decide: (all: Lifetimes, poll: Poll) => Suspects | undefined
-  /** By when each element must have been removed. */
+  /** Returns the latest time by which each element must have been removed. */
   readonly deadlines: (all: Lifetimes) => Int32Array
 }
 
@@ -34,7 +40,7 @@ const orders: Readonly<Record<CollectionKind, Order>> = {
   'priority-queue': { decide: decidePriorityQueue, deadlines: findPriorityQueueDeadlines },
 }
 
-/** Operations that violate together: all of one element, or one that found nothing. */
+/** The operations of a violation. Each unit holds the operations on one element, or one removal that found nothing. */
 export interface OrderedViolation {
   readonly units: readonly (readonly number[])[]
   /** Whether removals of unknown outcome matter, because an element was never returned. */
@@ -78,7 +84,7 @@ const assignRemovals = (all: Lifetimes, left: readonly number[], order: Order): 
   return withRemovals(all, urgent.slice(0, all.takes.length), (place) => all.takes[place]!)
 }
 
-/** The lifetimes with removals of some elements that begin at a rank and end at any time. */
+/** Returns a copy in which the removal of each given element begins at rank `from(place)` and may end at any time. */
 const withRemovals = (
   all: Lifetimes,
   elements: readonly number[],

@@ -1,4 +1,4 @@
-/** The fast decisions agree with the general search; what they leave to it is little. */
+/** The fast algorithms agree with the general search, and leave few histories undecided. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
@@ -31,7 +31,7 @@ for (const kind of collectionKinds)
     describe(`a ${kind.model.name} ${name}`, () => {
       const { model } = kind
 
-      test('is judged as the search judges it', () => {
+      test('gets the same verdict as from the general search', () => {
         const seen = { right: 0, wrong: 0, undecided: 0 }
         fc.assert(
           fc.property(uniqueHistories(kind, 12, faults), (history) => {
@@ -56,7 +56,7 @@ for (const kind of collectionKinds)
         if (faults.unknown === 0) expect(seen.undecided).toBe(0)
       })
 
-      test('is proved wrong by operations of which each is needed', () => {
+      test('gets proofs that violate the model and are minimal', () => {
         let proofs = 0
         fc.assert(
           fc.property(uniqueHistories(kind, 8, faults), (history) => {

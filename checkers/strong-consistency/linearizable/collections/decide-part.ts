@@ -1,6 +1,6 @@
 /**
- * Decides a part of a history without the search if possible: independent objects are separated, and queues,
- * stacks, priority queues and sets in which every element is inserted once are decided in near-linear time.
+ * Tries to decide one part of a history without the general search. Splits the part into independent objects, and uses
+ * near-linear algorithms for queues, stacks, priority queues and sets in which no element is inserted twice.
  */
 import type { Anomaly, Limits } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
@@ -22,7 +22,7 @@ import { decideElements, type Remainder } from './set-elements.ts'
 import { decideWholeReads } from './set-reads.ts'
 import { splitByObject } from './split-by-object.ts'
 
-/** A violation with its proof, or the parts that the search must decide: none if the part is linearizable. */
+/** Either a violation, proved on demand, or the parts left for the search (none if the part is linearizable). */
 export type PartDecision<O> =
   | { readonly prove: () => Anomaly }
   | { readonly left: readonly Part<O>[] }
@@ -39,7 +39,7 @@ export const decidePart = <S, O>(
     left: parts.flatMap((one) => searchReduced(history, one, model, limits)),
   })
   if (collection === undefined) return undecided(splitByObject(part, model))
-  // `Model.collection` promises which operations these are.
+  // `Model.collection` guarantees the operation type, so these casts are safe.
   const settled =
     collection === 'set'
       ? decideSetPart(history, part as Part<never>, model as Model, limits)
@@ -54,8 +54,9 @@ export const decidePart = <S, O>(
 }
 
 /**
- * Searches the reduced form of a part (`Model.reduced`) if its answer is not always certain. Nothing is left if
- * it finds a linearization; only the certain operations are left if these violate the model.
+ * Runs a short search on an inexact reduction of the part (`Model.reduced`), and returns the parts that still need the full
+ * search: none if it finds a linearization, only `reduced.certain` if those operations already violate the model, and
+ * otherwise the whole part.
  */
 const searchReduced = <S, O>(
   { columns: { index } }: History,
@@ -85,7 +86,7 @@ const decideOrderedPart = (
 ): PartDecision<CollectionOp> => {
   const others = indicesWhere(part.ops.length, (op) => part.ops[op]!.f !== 'peek')
   if (others.length < part.ops.length) {
-    // Peeks change nothing, so a violation without them is one with them.
+    // Peeks do not change the state, so a violation without the peeks is also a violation with them.
     const without = decideOrderedPart(history, restrictPart(part, others), model, kind, limits)
     return 'prove' in without ? without : { left: searchWithPeeks(part, model, kind, limits) }
   }
@@ -120,7 +121,10 @@ const decideOrderedPart = (
   return { prove }
 }
 
-/** Two short searches (peeks.ts). Nothing is left if they find a linearization; a few operations are if these violate the model. */
+/**
+ * Runs the two short searches of peeks.ts. Returns a small part that violates the model, no parts if a linearization is
+ * found, or otherwise the whole part.
+ */
 const searchWithPeeks = (
   part: Part<CollectionOp>,
   model: Model<unknown, CollectionOp>,
@@ -138,7 +142,7 @@ const searchWithPeeks = (
   return search(part, peeks.guide(model)) === 'linearizable' ? [] : [part]
 }
 
-/** The most operations and configurations of a search while a proof is minimized. */
+/** Limits for short searches: FEW counts operations, PATIENCE counts configurations. */
 const FEW = 64
 const PATIENCE = 100_000
 
@@ -158,7 +162,7 @@ const decideSetPart = (
   return { prove }
 }
 
-/** The fewest operations that still violate the model; all if a short search does not find the violation. */
+/** Minimizes a violation. Returns the part unchanged if a short search cannot confirm the violation. */
 const minimizeBySearch = <S, O>(part: Part<O>, model: Model<S, O>, limits: Limits): Part<O> => {
   const asked = createProblem(part, model)
   const search = createSearch(asked)

@@ -1,8 +1,17 @@
 /**
- * Decides a priority queue into which every number is inserted once, in O(n log n). After Lee and Mathur,
- * "Efficient Decrease-and-Conquer Linearizability Monitoring" (OOPSLA 2025), but from the smallest number up. Each
- * number is extracted in the first free gap and covers the gaps until then for larger numbers (docs/algorithms.md
- * has the proof).
+ * Decides whether a priority queue is linearizable when no number is inserted twice.
+ *
+ * A number can be extracted only while no smaller number is in the queue. So go through the numbers from smallest to
+ * largest, and extract each in the earliest gap (see lifetimes.ts) that no smaller number covers. The number then covers the
+ * gaps from the completion of its insert to that extraction. An extraction that finds no uncovered gap within its interval
+ * is a violation. That includes extractions that found the queue empty.
+ *
+ * Example: insert 1, insert 2, extract 2 and extract 1 run one after another. 1 covers the whole extraction of 2, so the
+ * history is not linearizable.
+ *
+ * Cost: O(n log n).
+ * Source: Lee and Mathur, "Efficient Decrease-and-Conquer Linearizability Monitoring" (OOPSLA 2025), but working from the
+ * smallest number up. docs/algorithms.md has the proof.
  */
 import { NEVER } from '../../../shared/part.ts'
 import type { Lifetimes, Suspects } from './lifetimes.ts'
@@ -51,7 +60,7 @@ const sortElements = ({ size, element }: Lifetimes): Int32Array => {
 const earliest = ({ insertFrom, removeFrom }: Lifetimes, i: number): number =>
   Math.max(insertFrom[i]!, removeFrom[i]!)
 
-/** The numbers that cover the gaps from … to-1, those that kept these in the queue, and so on. */
+/** Returns the numbers that cover gaps from … to-1 and, transitively, the smaller numbers that delayed their extraction. */
 const findCoverers = (
   all: Lifetimes,
   coverer: Int32Array,
@@ -72,7 +81,7 @@ const findCoverers = (
   return [...found]
 }
 
-/** By when each number must have been extracted, because a larger one was; NEVER if nothing shows it. */
+/** Returns each number's deadline: it must be gone before a larger number is extracted. NEVER if there is no deadline. */
 export const findPriorityQueueDeadlines = (all: Lifetimes): Int32Array => {
   const larger = new LeastAfter(all.span + 1, NEVER)
   const deadlines = new Int32Array(all.size).fill(NEVER)

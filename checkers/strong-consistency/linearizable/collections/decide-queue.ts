@@ -1,8 +1,15 @@
 /**
- * Decides a queue into which every element is inserted once, in O(n). Besides the violations that lifetimes.ts and
- * false-empty.ts find there is only one: two elements were certainly inserted in one order and removed in the
- * other (VOrd of Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs", CONCUR 2013;
- * docs/algorithms.md).
+ * Decides whether a FIFO queue is linearizable when no element is enqueued twice.
+ *
+ * Such a queue can go wrong in only four ways. lifetimes.ts finds elements that were dequeued twice or before they were
+ * enqueued, and false-empty.ts finds dequeues that wrongly found the queue empty. This file finds overtaking (VOrd): a was
+ * certainly enqueued before b, but b was certainly dequeued before a. It sweeps the elements in enqueue order and compares
+ * each with the earlier element whose dequeue begins last.
+ *
+ * Example: enqueue 1, enqueue 2 and a dequeue of 2 run one after another. 2 overtakes 1.
+ *
+ * Cost: O(n).
+ * Source: Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs" (CONCUR 2013); docs/algorithms.md.
  */
 import { binarySearch } from '../../../shared/sorting.ts'
 import { findFalseEmpty } from './false-empty.ts'
@@ -15,7 +22,7 @@ const findOvertaken = (all: Lifetimes): Suspects | undefined => {
   const { size, span, insertFrom, removeTo } = all
   const goneIn = new Int32Array(span).fill(-1)
   for (let i = 0; i < size; i++) goneIn[certainFrom(all, i)] = i
-  // Of the elements inserted before b: the one whose removal begins last.
+  // Among the elements certainly inserted before b, `last` is the element whose removal begins last.
   let last = -1
   for (let b = 0, rank = 0; b < size; b++) {
     for (; rank < insertFrom[b]!; rank++) {
@@ -28,7 +35,7 @@ const findOvertaken = (all: Lifetimes): Suspects | undefined => {
   return undefined
 }
 
-/** By when each element must have been removed, because a later one was; NEVER if nothing shows it. */
+/** Returns each element's deadline: it must be gone before a later element is dequeued. NEVER if there is no deadline. */
 export const findQueueDeadlines = ({
   size,
   insertFrom,

@@ -1,10 +1,17 @@
 /**
- * Decides a stack onto which every element is pushed once, in O(n c log n) with c concurrent pushes. Similar ideas
- * are in Lee and Mathur (OOPSLA 2025) and Abdulla et al., "Efficient Linearizability Monitoring" (PLDI 2025).
+ * Decides whether a stack is linearizable when no element is pushed twice.
  *
- * An element is certainly on the stack from the end of its push to the beginning of its pop. In each run of gaps
- * that are covered so, one element must be able to contain all others; it is removed, and the rest is decided
- * without it. docs/algorithms.md has the proof.
+ * An element is certainly on the stack from the completion of its push to the invocation of its pop; this interval is its
+ * core. Overlapping cores form a run, during which the stack is never empty, so one element must stay at the bottom
+ * throughout. Its push must begin before the run and its pop must end after it. Remove that element and repeat on the runs
+ * that remain. A run without such an element is a violation.
+ *
+ * Example: push 1, push 2, pop 1 and pop 2 run one after another, and the two cores form one run. 1 is popped too early to
+ * be the bottom element and 2 is pushed too late, so the history is not linearizable.
+ *
+ * Cost: O(n c log n) with c concurrent pushes.
+ * Source: docs/algorithms.md has the proof. Lee and Mathur (OOPSLA 2025) and Abdulla et al., "Efficient Linearizability
+ * Monitoring" (PLDI 2025), use similar ideas.
  */
 import { NEVER } from '../../../shared/part.ts'
 import { findFalseEmpty } from './false-empty.ts'
@@ -17,7 +24,7 @@ export const decideStack = (all: Lifetimes, poll: (bytes: number) => void): Susp
   findFalseEmpty(all) ?? new StackDecision(all, poll).decide()
 
 class StackDecision {
-  /** By rank of the end of a push: the element, if it has a core. */
+  /** By the rank at which a push completes: its element, or -1 if the element's core is empty. */
   private readonly at: Int32Array
   /** By the same rank: when the push began; NOTHING elsewhere and for removed elements. */
   private readonly begun: LeastOfRange
@@ -72,7 +79,7 @@ class StackDecision {
     }
   }
 
-  /** An element whose lifetime can contain all others of a run. */
+  /** Finds an element that can be at the bottom of the stack for the whole run. */
   private outermost(from: number, to: number): number | undefined {
     let rank = this.begun.firstBelow(from, to, from)
     for (; rank >= 0; rank = this.begun.firstBelow(rank + 1, to, from)) {
@@ -91,7 +98,7 @@ class StackDecision {
   }
 }
 
-/** By when each element must have been popped, because one below it was; NEVER if nothing shows it. */
+/** Returns each element's deadline: it must be gone before an element below it is popped. NEVER if there is no deadline. */
 export const findStackDeadlines = (all: Lifetimes): Int32Array => {
   const { size, span, insertFrom, insertTo, removeFrom, removeTo } = all
   const endsAt = new Int32Array(span).fill(-1)

@@ -1,4 +1,4 @@
-/** What proofs are called and how they are told. */
+/** The anomaly types and summaries of collection violations. */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import type { Model } from '../../../core/model.ts'
@@ -15,7 +15,7 @@ const anomaly = (model: Model, ...text: readonly string[]) => {
 
 const put = (value: number): string[] => [`0 invoke enqueue ${value}`, `0 ok enqueue ${value}`]
 
-test('an element that comes out before one that went in first is out-of-order', () => {
+test('an element that overtakes an earlier element is reported as out-of-order', () => {
   const removals = ['1 invoke dequeue', '1 ok dequeue 7', '1 invoke dequeue', '1 ok dequeue 5']
   const found = anomaly(queue, ...put(5), ...put(7), ...removals)
   expect(found).toEqual({
@@ -27,7 +27,7 @@ test('an element that comes out before one that went in first is out-of-order', 
   })
 })
 
-test('a queue that held something was not-empty', () => {
+test('a dequeue that finds a nonempty queue empty is reported as not-empty', () => {
   const found = anomaly(queue, ...put(5), '1 invoke dequeue', '1 ok dequeue null')
   expect(found.type).toBe('not-empty')
   expect(found.summary).toBe(
@@ -36,7 +36,7 @@ test('a queue that held something was not-empty', () => {
   )
 })
 
-test('an element that comes out although its enqueue failed is unexpected, and the failure is told', () => {
+test('dequeuing an element whose enqueue failed is reported as unexpected, and the summary names the failed enqueue', () => {
   const failed = ['0 invoke enqueue 5', '0 fail enqueue 5']
   const found = anomaly(queue, ...failed, '1 invoke dequeue', '1 ok dequeue 5')
   expect(found.type).toBe('unexpected')
@@ -45,14 +45,14 @@ test('an element that comes out although its enqueue failed is unexpected, and t
   )
 })
 
-test('an element that comes out twice is duplicated', () => {
+test('an element that is dequeued twice is reported as duplicated', () => {
   const twice = ['1 invoke dequeue', '1 ok dequeue 5', '2 invoke dequeue', '2 ok dequeue 5']
   const found = anomaly(queue, ...put(5), ...twice)
   expect(found.type).toBe('duplicated')
   expect(found.summary).toContain('process 2 dequeued 5 between event 4 and event 5, and process 1')
 })
 
-test('an element that comes out before it goes in is unexpected', () => {
+test('an element that is dequeued before it is enqueued is reported as unexpected', () => {
   const found = anomaly(queue, '1 invoke dequeue', '1 ok dequeue 5', ...put(5))
   expect(found).toEqual({
     type: 'unexpected',
@@ -63,7 +63,7 @@ test('an element that comes out before it goes in is unexpected', () => {
   })
 })
 
-test('each key is told on its own, with its name', () => {
+test('the summary starts with the key of the violation', () => {
   const found = anomaly(
     priorityQueue,
     '0 invoke insert@k 9',

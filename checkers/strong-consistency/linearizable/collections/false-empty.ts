@@ -1,11 +1,12 @@
 /**
- * Finds removals that found nothing although an element was there all the time (VWit of Henzinger, Sezgin and
- * Vafeiadis, CONCUR 2013). In a queue or stack such a removal is legal if it contains a gap in which no element
- * was certainly there.
+ * Finds removals that reported an empty collection although it was never empty while they ran (VWit in Henzinger, Sezgin and
+ * Vafeiadis, CONCUR 2013). In a queue or stack, such a removal is legal if its interval contains a gap in which no element
+ * is certainly present. Several elements may cover the interval between them: 1 is present when the removal begins, and 2 is
+ * inserted before 1 is removed.
  */
 import { certainFrom, certainTo, type Lifetimes, type Suspects } from './lifetimes.ts'
 
-/** The first such removal with the elements that cover it. O(n). */
+/** Returns the first such removal and the elements that cover its interval. O(n). */
 export const findFalseEmpty = (all: Lifetimes): Suspects | undefined => {
   if (all.empties.length === 0) return undefined
   const { longest, held } = findCoverage(all)
@@ -20,7 +21,10 @@ export const findFalseEmpty = (all: Lifetimes): Suspects | undefined => {
   return undefined
 }
 
-/** By gap: the element certainly there that stays longest, or -1; and the next gap without one. */
+/**
+ * For each gap, `longest` is the certainly present element that stays longest (or -1), and `held` is the first gap from
+ * there on in which no element is certainly present.
+ */
 const findCoverage = (all: Lifetimes): { longest: Int32Array; held: Int32Array } => {
   const { size, span } = all
   const longest = new Int32Array(span + 1).fill(-1)

@@ -1,8 +1,10 @@
 /**
- * The operations of a queue, stack or priority queue in which every element is inserted once, in columns by
- * element. Ranks number the events of the part. Gap g lies between the events of rank g and g+1; an operation
- * takes effect in a gap between its events. An insertion of unknown outcome counts only if its element was
- * removed.
+ * Pairs each element's insertion with its removal, for a queue, stack or priority queue in which no element is inserted
+ * twice. The result is stored in columns indexed by element.
+ *
+ * Times are ranks: the part's invocations and completions, numbered in order. Gap g lies between ranks g and g+1, and an
+ * operation takes effect in a gap between its invocation and its completion. An insertion of unknown outcome counts only if
+ * its element was removed.
  */
 import { numberFor } from '../../../core/maps.ts'
 import type { Part, Primitive } from '../../../core/model.ts'
@@ -13,7 +15,7 @@ import { NEVER } from '../../../shared/part.ts'
 export const NOBODY = -1
 
 export interface Lifetimes {
-  /** Number of elements, in the order of the invocations of their insertions. */
+  /** Number of elements. Elements are numbered in the order in which their insertions were invoked. */
   readonly size: number
   /** Number of events, and of gaps. */
   readonly span: number
@@ -35,15 +37,15 @@ export interface Lifetimes {
   readonly takes: Int32Array
 }
 
-/** Elements and removals that found nothing which together are not linearizable. */
+/** A set of elements and empty removals that is not linearizable. */
 export interface Suspects {
-  /** Numbers in `Lifetimes`. */
+  /** Element numbers in `Lifetimes`. */
   readonly elements: readonly number[]
-  /** Places in `Lifetimes.empties`. */
+  /** Indices into `Lifetimes.empties`. */
   readonly empties: readonly number[]
 }
 
-/** Operations that contradict each other in any order of the elements. */
+/** Operations that fail in any kind of collection: an element was removed twice, or before it was inserted. */
 export interface Impossible {
   readonly impossible: readonly number[]
 }
@@ -63,13 +65,13 @@ export const readLifetimes = (part: Part<CollectionOp>): Lifetimes | Impossible 
   return fillColumns(part, pairs)
 }
 
-/** Operations by element, in the order of their first appearance. */
+/** The insertion and removal of each element. Elements are numbered by first appearance. */
 interface Pairs {
   readonly insertOf: readonly number[]
   readonly removeOf: readonly number[]
   /** By operation: its element, or NOBODY. */
   readonly nameOf: Int32Array
-  /** Two removals of one element with its insertion, if there are any. */
+  /** Set if an element was removed twice: both removals and the element's insertion. */
   readonly twice: readonly number[] | undefined
 }
 
@@ -142,7 +144,7 @@ const fillColumns = (part: Part<CollectionOp>, { removeOf, nameOf }: Pairs): Lif
   }
 }
 
-/** Merges the invocations and completions, which are sorted already. */
+/** Ranks all events by merging the invocations and the completions, which are both already sorted. */
 export const rankEvents = ({ start, end, returns }: Part<CollectionOp>) => {
   const from = new Int32Array(start.length)
   const to = new Int32Array(start.length).fill(NEVER)
@@ -158,8 +160,8 @@ export const rankEvents = ({ start, end, returns }: Part<CollectionOp>) => {
 }
 
 /**
- * The gaps in which an element was certainly there: from the end of its insertion, which is at the latest that
- * of its removal, to the beginning of its removal. Empty unless `certainFrom` < `certainTo`.
+ * An element is certainly present in gaps `certainFrom` … `certainTo`-1, which may be an empty range. It is present once its
+ * insertion or its removal has completed, and stays until both have been invoked.
  */
 export const certainFrom = ({ insertTo, removeTo }: Lifetimes, i: number): number =>
   Math.min(insertTo[i]!, removeTo[i]!)

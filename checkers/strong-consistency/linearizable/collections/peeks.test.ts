@@ -46,7 +46,7 @@ const limits: Limits = { exceeded: (bytes) => (bytes > 50e6 ? 'memory' : undefin
 describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
   const check = linearizable(kind.model)
 
-  test('gets the verdict of brute force, and a proof that violates by itself', () => {
+  test('gets the same verdict as from brute force, and its proof violates the model on its own', () => {
     const seen = { true: 0, false: 0 }
     const histories = uniqueHistories(kind, 8, { wrong: 25, unknown: 10, peeks: 60 })
     fc.assert(

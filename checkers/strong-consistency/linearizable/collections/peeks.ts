@@ -1,7 +1,7 @@
 /**
- * Shortcuts for a queue, stack or priority queue with peeks, in which every element is inserted once. Both only prepare a short
- * search: one picks a few operations that probably violate the model, the other keeps the search from orders of insertions that
- * would fail much later. A mistake here can cost time, but cannot change a verdict.
+ * Heuristics for a queue, stack or priority queue with peeks, in which no element is inserted twice. Each sets up a short
+ * search: `findSuspects` picks a few operations that probably violate the model, and `guide` prunes insertion orders that
+ * would fail only much later. A bug here can cost time, but cannot change a verdict.
  */
 import type { Model, Part, Primitive } from '../../../core/model.ts'
 import type { CollectionOp } from '../../../models/shared/collection-op.ts'
@@ -11,14 +11,14 @@ import type { CollectionKind } from './decide-ordered.ts'
 import { rankEvents } from './lifetimes.ts'
 import { LeastAfter } from './trees.ts'
 
-/** Operations by their numbers; times are ranks of events. */
+/** Operations are referred to by number; times are event ranks. */
 interface Element {
   readonly value: Primitive
   readonly insert: number
-  /** Its peeks and its removal. */
+  /** The peeks and the removal that returned this element. */
   readonly sights: number[]
   remove: number | undefined
-  /** If it was ever there, it stayed at least until then. */
+  /** If the element was inserted, it stayed at least until this rank. */
   until: number
 }
 
@@ -65,8 +65,8 @@ export class Peeks {
   }
 
   /**
-   * A peek or removal that returned an element while it was absent, or while another one was certainly next, with the
-   * operations that show it; ascending. O(n log n).
+   * Finds a peek or removal whose element was absent, or certainly behind another element. Returns it together with the
+   * operations that show this, in ascending order. O(n log n).
    */
   findSuspects(): readonly number[] | undefined {
     const { from, to, span } = this
@@ -99,7 +99,7 @@ export class Peeks {
     return undefined
   }
 
-  /** The model without insertions that put an element on the wrong side of a recent one. */
+  /** Wraps the model so that it rejects an insertion if a later peek or removal rules out its order after a recent insertion. */
   guide<S>(model: Model<S, CollectionOp>): Model<Guided<S>, CollectionOp> {
     const { name, summary, operation, pure, opKey, explains, describe } = model
     return {
@@ -124,12 +124,12 @@ export class Peeks {
     }
   }
 
-  /** The element was inserted by then. */
+  /** Returns a rank by which the element was certainly inserted. */
   private since({ insert, sights }: Element): number {
     return Math.min(this.to[insert]!, this.to[sights[0] ?? -1] ?? NEVER)
   }
 
-  /** Of several elements, the one of the lowest rank hides most others. */
+  /** Sort key: the lower the key, the more other elements this element is certain to come out before. */
   private rankOf(element: Element): number {
     if (this.kind === 'priority-queue') return element.value as number
     return this.kind === 'queue' ? this.since(element) : -this.from[element.insert]!
@@ -142,7 +142,7 @@ export class Peeks {
     return this.since(older) < this.from[newer.insert]!
   }
 
-  /** Whether, with the insertions in this order, an element is returned while the other one hides it. */
+  /** Whether inserting `older` before `newer` would make a peek or removal return one while the other is ahead of it. */
   private cannotFollow(older: Element, newer: Element): boolean {
     const { from, to, kind } = this
     if (kind === 'queue') return newer.sights.some((sight) => to[sight]! < older.until)
@@ -167,6 +167,6 @@ const RECENT = 24
 
 interface Guided<S> {
   readonly state: S
-  /** The last insertions, which the search may have put before ones that overlap them. */
+  /** The most recent insertions, which the search may have ordered wrongly against overlapping insertions. */
   readonly recent: readonly Element[]
 }

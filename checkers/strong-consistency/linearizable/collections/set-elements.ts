@@ -1,15 +1,22 @@
 /**
- * Decides a set element by element, in O(n), if no operation reads the whole set and an element is added and
- * removed at most once. All other operations show the element present or absent. The add takes effect as late and
- * the removal as early as the operations that saw the element allow; an operation that missed it in the remaining
- * time is a violation.
+ * Decides whether a set is linearizable, one element at a time. No operation may read the whole set. Elements that are added
+ * or removed more than once are left to the search.
+ *
+ * Every other operation observes the element as present or absent. Let the add take effect as late, and the removal as
+ * early, as the operations that saw the element allow. The element is certainly present between these two points, so an
+ * operation that misses it entirely within that interval is a violation.
+ *
+ * Example: add 1 is still running when `contains 1` returns true, so the add has taken effect. If a later `contains 1`
+ * returns false and nothing removes 1, the history is not linearizable.
+ *
+ * Cost: O(n).
  */
 import { numberFor } from '../../../core/maps.ts'
 import type { Part, Primitive } from '../../../core/model.ts'
 import type { SetOp } from '../../../models/set.ts'
 import { NEVER, splitByGroup } from '../../../shared/part.ts'
 
-/** Operations that are impossible in any order, or parts that are still undecided. */
+/** Either operations that no order can explain, or the parts that are still undecided. */
 export type Remainder<O> =
   | { readonly impossible: readonly number[] }
   | { readonly undecided: readonly Part<O>[] }
@@ -33,11 +40,11 @@ export const decideElements = (part: Part<SetOp>): Remainder<SetOp> => {
     : { impossible: [...new Set(impossible)].sort((a, b) => a - b) }
 }
 
-/** Columns by element, with numbers of operations. */
+/** Operation numbers, in columns indexed by element. */
 class SetElements {
   private readonly add: Int32Array
   private readonly remove: Int32Array
-  /** Of the operations that saw the element: the first to complete, and the last to begin. */
+  /** Among the operations that saw the element: the first to complete, and the last to begin. */
   private readonly first: Int32Array
   private readonly last: Int32Array
 
@@ -81,7 +88,7 @@ class SetElements {
     else if (start[remove]! < end[add]!) this.add[x] = UNDECIDED
   }
 
-  /** An element that was seen before its add began, or after its removal completed. */
+  /** Finds an element that was seen before its add began, or after its removal completed. */
   seenTooEarlyOrLate(): readonly number[] | undefined {
     const { start, end } = this.part
     for (let x = 0; x < this.size; x++) {
@@ -100,7 +107,7 @@ class SetElements {
     return undefined
   }
 
-  /** An operation that missed an element although it was there all the time. */
+  /** Finds an operation that missed an element that was present throughout the operation. */
   missed(): readonly number[] | undefined {
     const { ops, start, end } = this.part
     for (let number = 0; number < ops.length; number++) {

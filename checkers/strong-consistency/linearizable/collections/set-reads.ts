@@ -1,8 +1,15 @@
 /**
- * Decides a set with reads of the whole set, in which every element is added once and none is removed. The reads
- * must contain each other, which orders everything in layers: the elements of the smallest read, the reads that
- * returned them, the elements that the next larger read adds, and so on. The set is linearizable exactly if no
- * operation completed before one of an earlier layer was invoked. O(n log n + the elements read).
+ * Decides whether a grow-only set with whole-set reads is linearizable when no element is added twice.
+ *
+ * The set only grows, so of any two reads one must be a subset of the other. That sorts all operations into layers: the adds
+ * of the elements in the smallest read, the reads that returned exactly those, the adds of the new elements in the next
+ * larger read, and so on. The history is linearizable if and only if no operation completes before an operation of an
+ * earlier layer is invoked.
+ *
+ * Example: reads of {1} and {1, 2} give the layers add 1, read {1}, add 2, read {1, 2}. If add 2 completed before the read
+ * of {1} began, the history is not linearizable.
+ *
+ * Cost: O(n log n + the total size of the reads).
  */
 import type { Part, Primitive } from '../../../core/model.ts'
 import type { SetOp } from '../../../models/set.ts'
@@ -73,14 +80,14 @@ class ReadLayers {
     return undefined
   }
 
-  /** Operations of which the later one, by layer, completed before the other was invoked. */
+  /** Finds an operation that completed before an operation of an earlier layer was invoked. */
   contradiction(): readonly number[] | undefined {
     const { start, end, ops } = this.part
     let latest = -1
     for (const [at, layer] of this.layers.entries()) {
       for (const later of layer) {
         if (latest < 0 || end[later]! > start[latest]!) continue
-        // Two adds contradict each other only by a read between them.
+        // Two adds are ordered only by a read in a layer between them, so the proof needs that read.
         const adds = ops[latest]!.f === 'add' && ops[later]!.f === 'add'
         return adds ? [latest, later, this.readOf[(at - 1) >> 1]!] : [latest, later]
       }
@@ -89,7 +96,7 @@ class ReadLayers {
     return undefined
   }
 
-  /** The operations with all adds of the elements that they read, ascending. */
+  /** Returns the operations plus the adds of all elements that they read, in ascending order. */
   withAdds(numbers: readonly number[]): readonly number[] {
     if (numbers.length === 1) return numbers
     const all = new Set(numbers)

@@ -1,4 +1,4 @@
-/** Sets, element by element and read as wholes, and the parting of parts: all agree with the definition. */
+/** The fast algorithms for sets, and the split into independent objects, agree with brute force. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
@@ -16,7 +16,7 @@ import { decidePart } from './decide-part.ts'
 const seed = 20261121
 const numRuns = runsOf(1500)
 
-/** What settling says, with what it leaves searched; and how much it left. */
+/** Runs `decidePart` and searches the parts that it leaves undecided. `left` counts those parts. */
 const settled = (
   history: History,
   model: Model,
@@ -38,7 +38,7 @@ const settled = (
   return { valid, left, ops }
 }
 
-/** Rarely is an element added twice, so that most are decided at once. */
+/** Elements are rarely added twice, so most are decided without a search. */
 const elementwise: Subject<readonly number[]> = {
   ...(collectionSubjects.find(({ model }) => model.name === 'set') as Subject<readonly number[]>),
   call: fc.record({
@@ -85,7 +85,7 @@ const cases: Record<string, { histories: fc.Arbitrary<History>; most: number }> 
   },
 }
 
-describe('the decision agrees with the definition on', () => {
+describe('decidePart agrees with brute force on', () => {
   for (const [name, { histories, most }] of Object.entries(cases))
     test(name, () => {
       const seen = { true: 0, false: 0, left: 0, atOnce: 0 }
@@ -107,7 +107,7 @@ describe('the decision agrees with the definition on', () => {
       expect(seen.left / numRuns).toBeLessThan(most)
     })
 
-  test('registers that no transaction ties together', () => {
+  test('multi-register histories, which it splits into independent registers', () => {
     const subject = collectionSubjects.find(({ model }) => model.name === 'multi-register')!
     let parted = 0
     fc.assert(

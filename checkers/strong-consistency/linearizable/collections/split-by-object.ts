@@ -7,7 +7,7 @@ import { numberFor, rootOf } from '../../../core/maps.ts'
 import type { Model, Part, Primitive } from '../../../core/model.ts'
 import { splitByGroup } from '../../../shared/part.ts'
 
-/** The independent parts in the order of their first operations. O(n α(n)). */
+/** Returns the independent parts, ordered by their first operation. O(n α(n)). */
 export const splitByObject = <S, O>(part: Part<O>, model: Model<S, O>): readonly Part<O>[] => {
   if (model.touches === undefined) return [part]
   const ties = new TiedObjects()
@@ -23,12 +23,12 @@ export const splitByObject = <S, O>(part: Part<O>, model: Model<S, O>): readonly
   )
 }
 
-/** Which objects the same operations access. */
+/** Union-find over objects: two objects are merged when one operation accesses both. */
 class TiedObjects {
   private readonly numbers = new Map<Primitive | symbol, number>()
   private readonly parent: number[] = []
 
-  /** Ties objects together and returns one of them; an operation on none is an object of its own. */
+  /** Merges the objects and returns one of them. An operation that accesses no object gets a new object of its own. */
   tie(names: readonly Primitive[]): number {
     let first: number | undefined
     for (const name of names) {

@@ -1,10 +1,10 @@
-/** Trees over ranks in typed arrays: minimum of a range, next free place, minimum from a place on. */
+/** Index structures over event ranks, in typed arrays: range minimum, next free index, and suffix minimum. */
 
-/** Numbers at places 0 … size-1; every operation O(log size). */
+/** A segment tree for range addition and range minimum. Every operation takes O(log size). */
 export class LeastOfRange {
   private readonly base: number
   private readonly least: Int32Array
-  /** By node: what was added to all places below it. */
+  /** By node: the amount added to its whole range. */
   private readonly added: Int32Array
 
   constructor(values: Int32Array) {
@@ -35,7 +35,7 @@ export class LeastOfRange {
     change(1, 0, this.base)
   }
 
-  /** The first place from … to-1 with a number less than the bound, or -1. */
+  /** Returns the first index in from … to-1 whose value is less than `bound`, or -1. */
   firstBelow(from: number, to: number, bound: number): number {
     const { least, added } = this
     const find = (node: number, low: number, high: number, wanted: number): number => {
@@ -54,7 +54,7 @@ export class LeastOfRange {
   }
 }
 
-/** Finds the next free place of 0 … size (Tarjan's union-find). All are free at first, and `size` always is. */
+/** Finds the next free index in 0 … size (Tarjan's union-find). All start free, and `size` always stays free. */
 export class NextFree {
   private readonly next: Int32Array
 
@@ -79,7 +79,7 @@ export class NextFree {
   }
 }
 
-/** The least number put at or after a place (a Fenwick tree from the right). */
+/** Suffix minimum: the smallest value stored at or after an index (a reversed Fenwick tree). */
 export class LeastAfter {
   private readonly least: Int32Array
 
