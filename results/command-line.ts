@@ -1,8 +1,8 @@
-/** Writes and reads command lines for the shells of this machine. It is apart from `platform.ts`, which even `--help` loads. */
+/** Quotes and splits command lines for this machine's shell. Separate from `platform.ts`, which even `--help` loads. */
 import { quote as quoteForPosix, split as splitForPosix } from 'shlex'
 import { isWindows } from './platform.ts'
 
-/** Double quotes mean the same to cmd.exe and PowerShell, unless they contain one of these. Such a word is quoted for PowerShell. */
+/** cmd.exe and PowerShell treat double-quoted text alike unless it matches this. Such arguments are quoted for PowerShell. */
 const SPECIAL_IN_DOUBLE_QUOTES = /["$`%!\u201c-\u201e]|\\$/
 
 const quoteForPowerShell = (word: string): string =>
@@ -13,7 +13,7 @@ const quoteForWindows = (word: string): string => {
   return SPECIAL_IN_DOUBLE_QUOTES.test(word) ? quoteForPowerShell(word) : `"${word}"`
 }
 
-/** Quotes a word of a command that the user may paste into a shell on this machine. */
+/** Quotes an argument of a command that the user may paste into a shell on this machine. */
 export const quote = (word: string): string =>
   isWindows ? quoteForWindows(word) : quoteForPosix(word)
 
@@ -30,8 +30,8 @@ export const splitCommand = (line: string): readonly string[] => {
 }
 
 /**
- * The words before a command that set its variables; on Windows for PowerShell.
- * @param variables null: the shell takes its own value, and a POSIX shell stops if it has none
+ * The prefix that sets a command's environment variables; on Windows, in PowerShell syntax.
+ * @param variables a null value is taken from the shell's environment; a POSIX shell stops if it is unset
  */
 export const formatVariables = (
   variables: Readonly<Record<string, string | null>>,

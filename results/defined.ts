@@ -1,4 +1,4 @@
-/** The fields that are not undefined: optional fields of records are absent, never undefined. */
+/** Drops undefined fields, because optional fields of records must be absent rather than undefined. */
 export const defined = <T extends object>(
   fields: T,
 ): { readonly [Name in keyof T]?: Exclude<T[Name], undefined> } =>

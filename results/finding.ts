@@ -12,7 +12,7 @@ import { FINDING_PLAN, files } from './store.ts'
 
 const count = z.number().int().nonnegative()
 
-/** What a finding keeps of a specification. Its schedule has the faults, however they were chosen. */
+/** The part of a run's specification that a finding stores. Fault parameters are omitted: the schedule has the faults. */
 export const findingSpec = runSpec
   .omit({
     variables: true,
@@ -42,7 +42,7 @@ export const findingPlan = z.strictObject({
 })
 export type FindingPlan = z.infer<typeof findingPlan>
 
-/** How large a run is. `operations` are those of clients while faults come and go. */
+/** The size of a run. `operations` counts the client operations of the main phase, in which faults are injected. */
 const size = z.strictObject({ operations: count, episodes: count, nodes: count, clients: count })
 export type RunSize = z.infer<typeof size>
 
@@ -78,13 +78,13 @@ export const findingFiles = {
 export const isSavedFinding = (folder: string): boolean =>
   existsSync(join(folder, findingFiles.plan)) && !existsSync(join(folder, files.logs))
 
-/** The folders of all findings under a root, each `<system>/<name>`, sorted. Empty for a root that is none. */
+/** The sorted folders of all findings under a root, each `<system>/<name>`. Empty if the root does not exist. */
 export const listFindings = (root: string): readonly string[] =>
   foldersOf(root)
     .flatMap((system) => foldersOf(join(root, system)).map((name) => join(root, system, name)))
     .filter((folder) => existsSync(join(folder, findingFiles.plan)))
 
-/** The names of the folders in a folder, sorted; none where there is no such folder. */
+/** The sorted names of a folder's subfolders. Empty if the folder does not exist. */
 export const foldersOf = (folder: string): readonly string[] =>
   existsSync(folder)
     ? readdirSync(folder, { withFileTypes: true })

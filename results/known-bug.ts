@@ -1,6 +1,6 @@
 /**
- * A publicly known bug of a real system: how to see it, and what was seen. Each is a file of `corpus/known-bugs/`; with a
- * `schedule`, the file is also a plan for `--plan`.
+ * A publicly known bug of a real system: how to reproduce it, and the recorded results. Each is a file in
+ * `corpus/known-bugs/`. A file with a `schedule` can also be passed to `--plan`.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { parameterValues } from './parameter-values.ts'
 import { formatParameters, type RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
 
-/** What some runs of one version showed. */
+/** The results of several runs against one version. */
 export const playedVersion = z.strictObject({
   runs: z.int().nonnegative(),
   violations: z.int().nonnegative().describe('runs that showed the anomaly'),
@@ -36,11 +36,11 @@ const parameters = z
 export const knownBug = z.strictObject({
   version: z.literal(1),
   system: z.string(),
-  /** What clients see. */
+  /** The symptom that clients see. */
   title: z.string(),
   /** Where it is described, such as an issue: `owner/repository#1`. */
   source: z.string(),
-  /** The versions that repaired it. */
+  /** The versions that fixed it. */
   fixedIn: z.string(),
   /** A version that has it, and one that does not. */
   affected: z.string(),
@@ -48,12 +48,12 @@ export const knownBug = z.strictObject({
   /** The parameters of a run that shows it, without the version, and the options of the system and the workload. */
   parameters,
   options: options.exactOptional(),
-  /** Further options that avoid it. The control has them if no package has a repaired version. */
+  /** Further options that avoid the bug. The control run uses them if no fixed version is packaged. */
   workaround: options.exactOptional(),
   anomaly: z.string(),
   recorded: z
     .strictObject({
-      /** The day. */
+      /** The date of the recording. */
       on: z.string(),
       affected: playedVersion,
       control: playedVersion,
@@ -79,13 +79,13 @@ const formatOptions = (given: KnownBug['options'] = {}): readonly string[] =>
 export const formatBugOptions = (bug: KnownBug): string =>
   [...formatParameters(bug.parameters), ...formatOptions(bug.options)].join(' ')
 
-/** What does not have the bug. */
+/** Describes the control: the version, and any workaround, without the bug. */
 export const describeControl = ({ control, workaround }: KnownBug): string =>
   workaround === undefined ? control : `${control} with ${formatOptions(workaround).join(' ')}`
 
 const SUFFIX = '.json'
 
-/** All known bugs of a folder by name, sorted. @throws when a file is no known bug */
+/** All known bugs in a folder, sorted by name. @throws if a file does not match the schema */
 export const readKnownBugs = (folder: string): ReadonlyMap<string, KnownBug> =>
   new Map(
     readdirSync(folder)

@@ -19,10 +19,13 @@ export type Disturbance = z.infer<typeof disturbance>
 export const MOST_DELAY_US = 20_000
 
 export const machinePlan = z.strictObject({
-  /** What the cluster is prepared for. It stays when faults are removed, so that all variants of a run share a snapshot. */
+  /**
+   * The capabilities that the cluster is set up with. They are kept when faults are removed, so that all variants of a run
+   * share a snapshot.
+   */
   abilities: z.array(z.string()),
   disturbance: disturbance.exactOptional(),
-  /** Versions and digests of all that the history depends on besides the plan. */
+  /** Versions and digests of everything besides the plan that the history depends on. */
   inputs: z.record(z.string(), z.string()).exactOptional(),
 })
 export type MachinePlan = z.infer<typeof machinePlan>
@@ -33,7 +36,7 @@ export const BRANCHES = 'branches.json'
 export const branchesRecord = z.object({
   version: z.literal(1),
   anomaly: z.string(),
-  /** By time, s. */
+  /** Sorted by time. */
   moments: z.array(z.object({ atS: z.number(), violations: z.int(), runs: z.int().positive() })),
 })
 export type BranchesRecord = z.infer<typeof branchesRecord>
@@ -43,8 +46,15 @@ export type BranchMoment = BranchesRecord['moments'][number]
 const TESTS_PER_SEARCH = 10
 
 /**
- * Finds the interval in which the anomaly became inevitable. At `avoidable`, a branch still escaped it. Between that moment and
- * `inevitable`, more branches in a row showed it than chance explains. Either is undefined if the branches do not tell.
+ * Finds the time interval in which the anomaly became inevitable, from the results of branches (reruns that diverge from the
+ * failing run at a given moment).
+ *
+ * `avoidable` is the last moment from which a branch escaped the anomaly. All later branches show it, but a few could do so
+ * by chance. So `inevitable` is the first moment by which there are enough of them to pass the test in `sequential-test.ts`.
+ * Either is undefined if the branches are inconclusive.
+ *
+ * Example: 6 of 8 branches from 1 s escape, so 12 branches in a row must show the anomaly. If all 8 from 2 s and all 8 from
+ * 3 s do, it became inevitable between 1 s and 3 s.
  */
 export const findDecisiveInterval = (moments: readonly BranchMoment[]) => {
   // The last moment is the run itself, which was chosen because it fails.

@@ -26,7 +26,7 @@ test('the exit code is that of the worst conclusion, in the documented order', (
     ).toBe(code)
 })
 
-test('the exit code is 0 only if something was judged, and nothing has a reason against it', () => {
+test('the exit code is not 0 if nothing was checked, or if any conclusion has a reason', () => {
   expect(exitCodeOf([])).toBe(2)
   for (const code of reasonCodes) expect(exitCodeOf([VALID, concludeWith(code, '')])).not.toBe(0)
 })

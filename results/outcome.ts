@@ -1,7 +1,6 @@
 /**
- * How a run, a check or a whole command went, and the exit code that follows. Every command ends with a list of
- * conclusions, and `exitCodeOf` is the only function that turns them into a number. Programs read the codes of
- * reasons; the messages are for people.
+ * The outcome of a run, a check or a whole command, and its exit code. Every command ends with a list of conclusions, and
+ * only `exitCodeOf` turns them into a number. Reason codes are for programs; messages are for people.
  */
 import { unknownCodes } from '../checkers/core/checker.ts'
 
@@ -9,7 +8,7 @@ import { unknownCodes } from '../checkers/core/checker.ts'
 export const outcomes = ['violation', 'interrupted', 'error', 'unknown', 'valid'] as const
 export type Outcome = (typeof outcomes)[number]
 
-/** Reasons why there is no verdict. Checkers have those in `unknownCodes`. */
+/** Reasons why there is no verdict. Checkers use the codes in `unknownCodes`. */
 const noVerdictCodes = [
   ...unknownCodes,
   /** A checker could not decide, and gave no code. */
@@ -20,7 +19,7 @@ const noVerdictCodes = [
   'ambiguous-model',
   /** The history has fewer events than when its run was judged. */
   'history-shortened',
-  /** The run still goes on or was killed, or the time was over before it began. */
+  /** The run is still in progress, was killed, or did not start because time ran out. */
   'not-run',
   /** A violation was expected, and no run showed it. */
   'not-reproduced',
@@ -33,7 +32,7 @@ const infrastructureCodes = [
   'infrastructure',
   /** An image or a commit does not build. */
   'build-failed',
-  /** The cluster never served. */
+  /** The cluster never became ready. */
   'not-ready',
   /** A fault could not be injected, or had no effect. */
   'fault-failed',
@@ -64,7 +63,7 @@ export interface Reason {
   readonly message: string
   /** The checker that has no verdict. */
   readonly checker?: string
-  /** The last lines of the nodes at fault, each after its node's name. */
+  /** The last log lines of the failed nodes, each prefixed with its node's name. */
   readonly log?: readonly string[]
 }
 

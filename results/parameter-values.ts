@@ -1,4 +1,4 @@
-/** The schema of a run's parameters in files. It is apart from their table, so that the command line starts without zod. */
+/** The schema of a run's parameters in files. Separate from the parameter table, so that the CLI starts without loading zod. */
 import { z } from 'zod'
 import {
   describeExpected,
@@ -35,7 +35,7 @@ const declaredShape = Object.fromEntries(
   }),
 ) as { readonly [Name in ParameterName]: Stored<Table[Name]> }
 
-/** The parameters as files have them. Parsing fills in the defaults. */
+/** The parameters as they are stored in files. Parsing fills in the defaults. */
 export const parameterValues = z.object({
   ...declaredShape,
   faults: z.array(z.string()).readonly().default([]),

@@ -1,5 +1,5 @@
 /**
- * What differs between Linux, macOS and Windows in paths and files. `harness/platform.ts` has the same for
+ * Hides the differences in paths and files between Linux, macOS and Windows. `harness/platform.ts` does the same for
  * processes; this half is here because the store needs it. Paths that schism records or sends always have forward slashes.
  */
 import { closeSync, fsyncSync, openSync, renameSync, symlinkSync, unlinkSync } from 'node:fs'
@@ -26,7 +26,7 @@ const BUSY = ['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY']
 const BUSY_ATTEMPTS = 40
 const BUSY_PAUSE_MS = 25
 
-/** Whether Windows refuses to replace or remove a file because somebody has it open, such as a virus scanner. */
+/** Whether Windows refused to replace or remove a file because another process, such as a virus scanner, has it open. */
 export const isBusy = (error: unknown): boolean => isWindows && BUSY.includes(Object(error).code)
 
 /** Renames a file over another. On Windows it waits up to a second for the readers of the old one. */
@@ -50,7 +50,10 @@ export const syncFolder = (folder: string): void => {
   closeSync(file)
 }
 
-/** Links to a folder. On Windows the link is a junction, which needs no privileges. @param target relative to the link's folder */
+/**
+ * Links to a folder. On Windows the link is a junction, which needs no privileges.
+ * @param target relative to the link's folder
+ */
 export const linkFolder = (target: string, link: string): void =>
   isWindows
     ? symlinkSync(resolve(dirname(link), target), link, 'junction')

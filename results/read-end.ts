@@ -1,8 +1,8 @@
-/** The end of a file that may be long, such as a node's log. */
+/** Reads the tail of a file that may be long, such as a node's log. */
 import { closeSync, fstatSync, readSync } from 'node:fs'
 import { openRegular } from './regular-file.ts'
 
-/** At most so many bytes, and how many before them were not read. */
+/** Returns the last `most` bytes as text, and the number of bytes before them. */
 export const readEnd = (
   path: string,
   most: number,

@@ -1,4 +1,4 @@
-/** Reads a run's plan back from its folder; apart from the store because few commands need the schema. */
+/** Reads `run.json` from a run's folder. Separate from the store, because few commands need to load the schema. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { readJson } from './archive/read-json.ts'
@@ -12,7 +12,7 @@ import { files } from './store.ts'
 export const readBranches = (folder: string): BranchesRecord | undefined =>
   existsSync(join(folder, BRANCHES)) ? readJson(join(folder, BRANCHES), branchesRecord) : undefined
 
-/** A built-in system and options whose values a shell takes as they are. */
+/** Matches a command with a built-in system and arguments that need no shell quoting. */
 const PLAIN_COMMAND = /^npx schism test [a-z][\w-]*( [\w,=+:.%-]+)*$/
 const SAFE_OPTIONS: ReadonlySet<string> = new Set([
   '--option',
@@ -26,9 +26,9 @@ const namesNoCode = (command: string): boolean =>
     .every((word) => (word.startsWith('-') ? SAFE_OPTIONS.has(word) : !/\.[cm]?[jt]s\b/.test(word)))
 
 /**
- * Reads a run's plan. People paste its `command` into a shell, and the folder may come from anywhere. So a command that could
- * name code gives way to `schism replay`, which asks before it runs any.
- * @throws StoreError naming the file and the first field that is wrong
+ * Reads `run.json`. People paste its `command` into a shell, and the folder may be untrusted. So a command that could load
+ * code is replaced with `schism replay`, which asks before it runs any.
+ * @throws StoreError naming the file and the first invalid field
  */
 export const readRun = (folder: string): RunRecord => {
   const run = readJson(join(folder, files.run), runRecord)

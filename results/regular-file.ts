@@ -1,6 +1,6 @@
 /**
- * Opens files that somebody else may have made. A run's folder can come from a bug report: a symbolic link in it could
- * copy a private file into a report, and a named pipe or a device would block its reader for ever.
+ * Opens untrusted files. A run's folder can come from a bug report: a symbolic link in it could copy a private file into a
+ * report, and a named pipe or a device would block its reader for ever.
  */
 import {
   closeSync,

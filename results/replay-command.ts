@@ -1,4 +1,4 @@
-/** The command that repeats a stored run. It is apart from the schemas, which take long to load. */
+/** The command that replays a stored run. Separate from the schemas, which are slow to load. */
 import { isAbsolute } from 'node:path'
 import { quote } from './command-line.ts'
 import { isInside, relativePath } from './platform.ts'

@@ -1,7 +1,7 @@
 /**
- * The parameters of a run, each declared once. From this table follow the options of `schism test`, `hunt` and
- * `campaign`, the entries of `schism.config.ts`, the fields of `run.json` and of findings, the command that repeats a
- * run, and the table in docs/ci.md. Files have the same limits as the command line.
+ * The parameters of a run, each declared once. This table generates the options of `schism test`, `hunt` and `campaign`, the
+ * entries of `schism.config.ts`, the fields of `run.json` and of findings, the command that repeats a run, and the table in
+ * docs/ci.md. Files have the same limits as the command line.
  *
  * To add a parameter, add an entry here and read `run.NAME` where it takes effect.
  */
@@ -29,7 +29,7 @@ export const placeClient = (
 
 const latencyLimit = { type: 'duration', summary: '', unit: 'ms', min: 0, max: 86_400_000 } as const
 
-/** Reads `p50=400ms,max=1s` as ms by quantile; a duration alone is the maximum. Undefined for another text. */
+/** Parses `p50=400ms,max=1s` into ms by quantile; a bare duration is the maximum. Undefined if the text is malformed. */
 export const parseLatencyGoals = (text: string): Readonly<Record<string, number>> | undefined => {
   const goals = text.split(',').map((part) => {
     const [, quantile = 'max', limit = ''] =
@@ -41,11 +41,11 @@ export const parseLatencyGoals = (text: string): Readonly<Record<string, number>
 }
 
 type Parameter = OptionDeclaration & {
-  /** A letter for the command line. */
+  /** The one-letter form of the option. */
   readonly alias?: string
 }
 
-/** In the order in which the command that repeats a run has them. A duration's name ends with its unit. */
+/** Listed in the order of the command that repeats a run. A duration's name ends with its unit. */
 export const runParameters = {
   workload: {
     type: 'text',
@@ -202,7 +202,7 @@ type WithDefault = {
 }[ParameterName]
 type Declared<Names extends ParameterName> = { [Name in Names]: OptionValue<Table[Name]> }
 
-/** The parameters as files have them; `parameter-values.ts` has the schema. */
+/** The parameters as they are stored in files; `parameter-values.ts` has the schema. */
 export type RunParameters = Declared<WithDefault | 'seed'> &
   Partial<Declared<Exclude<ParameterName, WithDefault | 'seed' | 'faults' | 'cluster'>>> & {
     faults: readonly string[]
@@ -211,7 +211,7 @@ export type RunParameters = Declared<WithDefault | 'seed'> &
 
 type Parsed = { readonly value: unknown } | { readonly problem: string }
 
-/** Texts with a grammar of their own. */
+/** Parsers for the text parameters that have their own syntax. */
 const grammars: Partial<Record<ParameterName, (text: string) => Parsed>> = {
   faults: (text) => ({ value: text.split(',').filter((name) => name !== '' && name !== 'none') }),
   expect: (text) =>
@@ -231,8 +231,8 @@ export const parseParameter = (name: ParameterName, text: string): Parsed => {
 }
 
 /**
- * The name as `schism.config.ts` has it, without its unit: the value says its unit itself. Records already have a
- * `version` of their format.
+ * A parameter's name in `schism.config.ts`. It has no unit suffix, because the value includes its unit. `version` is called
+ * `systemVersion` in records, where `version` is the version of the file format.
  */
 export type EntryName<Name extends string = ParameterName> = Name extends 'systemVersion'
   ? 'version'
@@ -248,7 +248,7 @@ export const entryName = <Name extends string>(name: Name): EntryName<Name> =>
 export const optionName = (name: ParameterName): string =>
   entryName(name).replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 
-/** The words of a command line that asks for these parameters. `--expect` is left out, because it changes no run. */
+/** The command-line arguments that set these parameters. `--expect` is omitted, because it does not affect the run. */
 export const formatParameters = (parameters: Partial<RunParameters>): readonly string[] =>
   parameterNames.flatMap((name) => {
     const value = parameters[name]

@@ -1,7 +1,7 @@
 /**
- * What a run's folder holds: `run.json` (the plan: all that is needed to repeat the run),
- * `history.jsonl` (every event as it happened), `verdict.json` (what the checkers made of it),
- * `executed.json` (what became of the fault schedule), `report.html`, and `logs/<node>.log`. The verdict can be made again from the first two alone.
+ * The records in a run's folder: `run.json` (everything needed to repeat the run), `history.jsonl` (every event, appended as
+ * it happens), `verdict.json` (the checkers' results), `executed.json` (the faults as they were injected), `report.html`,
+ * and `logs/<node>.log`. The verdict can be recomputed from the first two alone.
  */
 import { z } from 'zod'
 import type { Witness } from '../checkers/strong-consistency/linearizable/witness.ts'
@@ -41,13 +41,13 @@ export type SystemSpec = Pick<
   'system' | 'userSystem' | 'variables' | 'workloadFile' | 'plugIns'
 >
 
-/** `run.json`: a specification, what follows from it, and when and where it was executed. */
+/** `run.json`: a specification, the values derived from it, and when and where it was executed. */
 export const runRecord = z.object({
   version: z.literal(1),
   id: z.string(),
   /** ISO 8601 wall-clock time of the start. */
   startedAt: z.string(),
-  /** ISO 8601 wall-clock time at which the clock of the history stood at zero: when clients started. Absent in simulations. */
+  /** ISO 8601 wall-clock time of the history's time zero, when the clients started. Absent in simulations. */
   clockOrigin: z.string().optional(),
   /** The exact command that repeats the run. */
   command: z.string(),
@@ -62,7 +62,7 @@ export const runRecord = z.object({
       service: z.string().exactOptional(),
     }),
   ),
-  /** The promise that is judged: the vendor's claim for the data type, or `promise`. */
+  /** The promise that is checked: the vendor's claim for the data type, or the `promise` parameter. */
   claim: z.object({ model: z.string(), withoutLoss: z.string().exactOptional(), says: z.string() }),
   /** How soon after the last fault the system must serve again; absent: the system promises nothing. */
   progress: z.object({ withinMs: z.number().positive() }).optional(),
@@ -79,7 +79,7 @@ export type VerdictRecord = DeepReadonly<Omit<z.infer<typeof verdictRecord>, 'wi
 /** An anomaly with the checker that found it. */
 export type FoundAnomaly = VerdictRecord['anomalies'][number]
 
-/** Where a history stands on the spectrum of consistency levels; names in one text, as people read them. */
+/** The strongest consistency levels that a history satisfies and the weakest that it violates, each as text for display. */
 export type Placement = NonNullable<VerdictRecord['placement']>
 
 type DeepReadonly<T> = { readonly [K in keyof T]: DeepReadonly<T[K]> }

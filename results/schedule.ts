@@ -1,8 +1,7 @@
 /**
- * Fault schedules as data: what is planned before a run (`run.json`, `--plan FILE`) and what a run made of it
- * (`executed.json`). An episode begins at a time or when something happens; what it hits may be a role.
- * The executed schedule has real times and real nodes instead, and the evidence, so that replaying it
- * depends on nothing that was drawn or waited for.
+ * Fault schedules as data: the planned schedule (`run.json`, `--plan FILE`) and the executed one (`executed.json`). A
+ * planned episode begins at a time or on a trigger, and may target a role. The executed schedule has the actual times and
+ * nodes instead, plus the evidence, so replaying it depends on no random choice or trigger.
  */
 import { z } from 'zod'
 import type { Evidence, Json } from '../checkers/shared/fault-events.ts'
@@ -10,26 +9,26 @@ import type { Evidence, Json } from '../checkers/shared/fault-events.ts'
 const json: z.ZodType<Json> = z.json()
 const count = z.number().int().positive()
 
-/** After the trigger: `plus`, how long the episode still waits; `within`, how long it waits for it; s. */
+/** `plus` is the delay after the trigger fires; `within` is the timeout for the trigger. Both are in seconds. */
 const patience = {
   plus: z.number().nonnegative().exactOptional(),
   within: z.number().positive().exactOptional(),
 }
 
-/** What an episode may wait for. Counts begin when the waiting does: with the main phase. */
+/** An event that an episode can wait for. For `when`, counting begins with the main phase. */
 export const trigger = z.union([
-  /** So many operations were acknowledged, over all clients. */
+  /** This many operations were acknowledged, over all clients. */
   z.strictObject({ after: z.strictObject({ ok: count }), ...patience }),
   z.discriminatedUnion(
     'on',
     [
-      /** A node leads that did not lead before, for the nth time (1). */
+      /** The leader changes for the nth time (default 1). */
       z.strictObject({
         on: z.literal('leader-change'),
         nth: count.exactOptional(),
         ...patience,
       }),
-      /** A node prints a line that matches the pattern (a regular expression), for the nth time (1). */
+      /** A node logs a line that matches the regular expression, for the nth time (default 1). */
       z.strictObject({
         on: z.literal('log'),
         pattern: z.string().min(1),
@@ -38,7 +37,7 @@ export const trigger = z.union([
         role: z.string().exactOptional(),
         ...patience,
       }),
-      /** Another episode, by its name or its place in the list (from 0), was installed or healed. */
+      /** Another episode, given by its name or its index (from 0), was installed or healed. */
       z.strictObject({
         on: z.enum(['installed', 'healed']),
         episode: z.union([z.string(), z.number().int().nonnegative()], {
@@ -52,16 +51,16 @@ export const trigger = z.union([
 ])
 export type Trigger = z.infer<typeof trigger>
 
-/** One planned fault: it begins at `at` (s from the start of the main phase) or `when` something happens. */
+/** One planned fault. It begins at `at` (seconds from the start of the main phase) or on the trigger `when`. */
 export const plannedEpisode = z
   .strictObject({
-    /** For other episodes to wait for it, and for people. */
+    /** Lets triggers of other episodes refer to this one, and labels it for people. */
     name: z.string().min(1).exactOptional(),
     at: z.number().nonnegative().exactOptional(),
     when: trigger.exactOptional(),
-    /** How long it stays, s; at most, where `until` is given. */
+    /** The duration in seconds; with `until`, the maximum duration. */
     for: z.number().positive(),
-    /** Ends it before: counts begin when it is installed. */
+    /** Ends the episode early. Counting begins when the fault is installed. */
     until: trigger.exactOptional(),
     fault: z.string(),
     plan: json,
@@ -71,11 +70,11 @@ export const plannedEpisode = z
   })
 export type PlannedEpisode = z.infer<typeof plannedEpisode>
 
-/** A stretch of time (s from the start of the main phase) in which no fault is in place. */
+/** An interval without faults, in seconds from the start of the main phase. */
 const quietWindow = z.strictObject({ at: z.number().nonnegative(), for: z.number().positive() })
 export type QuietWindow = z.infer<typeof quietWindow>
 
-/** One call that a client thread makes at `at` (s from the start of the main phase), or when it is free. */
+/** A call that a client thread makes at `at` (seconds from the start of the main phase), or as soon as it is free after that. */
 const plannedCall = z.strictObject({
   at: z.number().nonnegative(),
   thread: z.number().int().nonnegative(),
@@ -93,7 +92,7 @@ export const schedule = z.strictObject({
   system: z.string().exactOptional(),
   quiet: z.array(quietWindow).exactOptional(),
   episodes: z.array(plannedEpisode),
-  /** What clients do, instead of what the workload would have them do. */
+  /** Explicit client calls, which replace those that the workload would generate. */
   calls: z.array(plannedCall).exactOptional(),
 })
 export type Schedule = z.infer<typeof schedule>
@@ -106,17 +105,17 @@ const evidence: z.ZodType<Evidence> = z.object({
 })
 
 const common = {
-  /** Its place in the planned schedule, from 0. */
+  /** Its index in the planned schedule, from 0. */
   episode: z.number().int().nonnegative(),
   fault: z.string(),
   planned: plannedEpisode,
 }
 
-/** What became of one planned episode. */
+/** The result of one planned episode. */
 export const executedEpisode = z.union([
   z.object({
     ...common,
-    /** When it was requested, and how long until its healing was; s. */
+    /** `at` is when the fault was requested, and `for` is the time until its healing was requested; in seconds. */
     at: z.number(),
     for: z.number(),
     /** The plan with its roles resolved. */
@@ -128,7 +127,7 @@ export const executedEpisode = z.union([
     healMs: z.number(),
     healEvidence: evidence,
   }),
-  /** It never began, for this reason. */
+  /** The episode never began; `skipped` is the reason. */
   z.object({ ...common, skipped: z.string() }),
 ])
 export type ExecutedEpisode = z.infer<typeof executedEpisode>
@@ -144,13 +143,13 @@ export const executedSchedule = z.object({
 })
 export type ExecutedSchedule = z.infer<typeof executedSchedule>
 
-/** The schedule that does again what was done: real times and nodes; what had no effect is left out. */
+/** A schedule that replays the executed one with its actual times and nodes. Episodes that had no effect are omitted. */
 export const replayOf = ({ system, timeLimitS, executed }: ExecutedSchedule): Schedule => ({
   system,
   episodes: executed.flatMap((episode) => {
     if ('skipped' in episode || !episode.evidence.held) return []
     const { at, fault, plan, planned } = episode
-    // What the end of the main phase healed was asked for a moment after it.
+    // A fault that lasted to the end of the main phase was healed slightly later, so clamp its length.
     const length = Math.min(episode.for, Math.round(100 * (timeLimitS - at)) / 100)
     const name = planned.name === undefined ? {} : { name: planned.name }
     return length > 0 ? [{ ...name, at, for: length, fault, plan }] : []

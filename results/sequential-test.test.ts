@@ -9,7 +9,7 @@ const countOrders = (violations: number, runs: number, more: number): number => 
   return orders.filter((bits) => bits < 2 ** runs).length / orders.length
 }
 
-test('stops after the fewest runs that chance cannot explain', () => {
+test('the test stops after the fewest clean runs that chance cannot explain', () => {
   for (let runs = 2; runs <= 5; runs++)
     for (let violations = 2; violations <= runs; violations++) {
       const needed = countRunsNeeded({ violations, runs }, 0.11)
@@ -18,7 +18,7 @@ test('stops after the fewest runs that chance cannot explain', () => {
     }
 })
 
-test('a rate that is known better needs fewer runs', () => {
+test('a failure rate that was measured over more runs needs fewer clean runs', () => {
   const needed = [1, 10, 1000].map((n) => countRunsNeeded({ violations: n, runs: 9 * n }))
   expect(needed).toEqual([891, 50, 40])
   expect(describeAbsence(50, { violations: 10, runs: 90 })).toBe(

@@ -1,8 +1,11 @@
 /**
- * Decides whether a violation that shows only in some runs is gone. One run that shows it proves that it is not, so the test
- * stops there. Otherwise it stops after the fewest runs without it that chance cannot explain. This is Wald's sequential test
- * (1945) against the alternative "never", with Fisher's exact test in the place of the likelihood, because the earlier rate is
- * only an estimate: 1 of 9 runs says less than 100 of 900.
+ * Decides whether an intermittent violation is gone.
+ *
+ * One run that shows it proves that it is not, so the test stops there. Otherwise the test stops as soon as there are more
+ * clean runs than chance can explain. This is Wald's sequential test (1945) against the alternative "never", with Fisher's
+ * exact test in place of the likelihood, because the earlier failure rate is only an estimate.
+ *
+ * Example: after 1 violation in 9 runs it takes 891 clean runs; after 10 in 90, only 50; after 1,000 in 9,000, only 40.
  */
 
 export interface Share {
@@ -10,13 +13,13 @@ export interface Share {
   readonly runs: number
 }
 
-/** A violation that is still there counts as gone in at most so many tests. */
+/** The maximum probability that a violation that is still present is declared gone. */
 export const ERROR_RATE = 0.01
 
 /**
- * The number of runs without the violation after which it counts as gone; infinite if it never showed. If nothing has changed,
- * all orders of the runs are equally likely. So the chance that all violations come first is C(runs, violations) /
- * C(runs + more, violations).
+ * The number of clean runs after which the violation counts as gone; infinite if it never occurred. If nothing has changed,
+ * all orders of the runs are equally likely, so the probability that all violations fall among the earlier runs is C(runs,
+ * violations) / C(runs + more, violations). Returns the smallest `more` that brings this down to `errorRate`, in O(more).
  */
 export const countRunsNeeded = ({ violations, runs }: Share, errorRate = ERROR_RATE): number => {
   if (violations === 0) return Number.POSITIVE_INFINITY

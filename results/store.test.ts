@@ -57,7 +57,7 @@ describe('a store', () => {
     expect(readdirSync(folder).sort()).toEqual(['logs', 'run.json', 'verdict.json'])
   })
 
-  test('keeps a file named latest that is no link', () => {
+  test('does not replace a regular file named latest', () => {
     const store = mkdtempSync(join(root, 'occupied-'))
     writeFileSync(join(store, 'latest'), 'precious')
     createRunFolder(store, 'a')
@@ -68,7 +68,7 @@ describe('a store', () => {
     expect(listRuns(join(root, 'nowhere'))).toEqual([])
   })
 
-  test('refuses ids that could leave it', () => {
+  test('rejects ids that could escape it', () => {
     for (const id of ['..', '../x', 'a/b', '', '.hidden', 'latest', 'a\0b', 'x'.repeat(200)])
       expect(() => runFolder(root, id), JSON.stringify(id)).toThrow(StoreError)
   })
@@ -85,7 +85,7 @@ describe('a store', () => {
     expect(() => listRuns(file)).toThrow(/a-file is not a store: part of the path is not a folder/)
   })
 
-  test('names the file and the field of a wrong run.json', () => {
+  test('names the file and the field when run.json is invalid', () => {
     const folder = createRunFolder(root, 'wrong')
     const { run } = sampleRun('set')
     const written = (text: string) => {
@@ -135,7 +135,7 @@ describe('a history log', () => {
     )
   })
 
-  test('holds what was true at the append, and shows it in the file after a flush', () => {
+  test('captures a value when it is appended, and writes it on flush', () => {
     const folder = createRunFolder(root, 'flush')
     const log = new HistoryLog(join(folder, 'history.jsonl'))
     const value = [1]
@@ -162,7 +162,7 @@ describe('a history log', () => {
     )
   })
 
-  test('leaves out what is no JSON, whole', () => {
+  test('throws for a value that is not JSON, and writes no part of its event', () => {
     const folder = createRunFolder(root, 'no-json')
     const log = new HistoryLog(join(folder, 'history.jsonl'))
     const event = { time: 0, type: 'ok', process: 0, f: 'read' } as const
@@ -182,10 +182,10 @@ describe('a history log', () => {
     )
   })
 
-  test('keeps whole lines when the disk takes no more', () => {
+  test('leaves only complete lines when the disk is full', () => {
     const folder = join(root, 'full')
     mkdirSync(folder)
-    // A limit on the size of files stands in for a full disk: the kernel takes a part, then refuses.
+    // A file size limit simulates a full disk: the kernel accepts a partial write, and fails the next one.
     const script = `
       import { HistoryLog } from ${JSON.stringify(join(import.meta.dirname, 'store.ts'))}
       const log = new HistoryLog(${JSON.stringify(join(folder, 'history.jsonl'))})

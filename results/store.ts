@@ -1,11 +1,10 @@
 /**
- * Where runs are kept and how their files are written. A run is a folder of the store; nothing in it
- * is ever half-written except `history.jsonl`, which is appended as events happen so that a killed
- * controller leaves a history that can still be judged. `run.json` and `verdict.json` appear whole
- * or not at all (written aside, then renamed). What is read back is checked and never trusted.
+ * The store keeps each run in its own folder. `run.json` and `verdict.json` are written atomically (to a temporary file,
+ * then renamed). Only `history.jsonl` can be incomplete: events are appended as they happen, so that a killed controller
+ * leaves a history that can still be checked. Files are validated when they are read back.
  *
- * All of it is synchronous on purpose: the folder is made and the verdict written once a run, and the
- * history is flushed every few milliseconds, where an asynchronous write would only queue.
+ * All I/O is synchronous on purpose. The folder and the verdict are written once per run, and the history is flushed every
+ * few milliseconds, so asynchronous writes would only queue up.
  */
 import {
   accessSync,
@@ -39,7 +38,7 @@ const DISK_FAILURES = ['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO']
 /** The store used unless another is named: `results/runs` in the current directory. */
 export const DEFAULT_STORE = 'results/runs'
 
-/** Folders in a store that are no runs. */
+/** Folders in a store that are not runs. */
 export const storeFolders = {
   campaigns: 'campaigns',
   ci: 'ci',
@@ -58,7 +57,7 @@ export const files = {
   summary: 'summary.txt',
 } as const
 
-/** The file that says what became of the fault schedule. */
+/** The file that records the executed fault schedule. */
 export const EXECUTED = 'executed.json'
 
 /** The file that makes a folder a finding. */
@@ -74,7 +73,7 @@ export interface StoredRun {
   readonly folder: string
 }
 
-/** The folder of a run, whether it exists or not. @throws StoreError for an id that could leave the store */
+/** The folder of a run, whether it exists or not. @throws StoreError for an id that could escape the store */
 export const runFolder = (store: string, id: string): string => {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/.test(id) || id === LATEST)
     throw new StoreError(
@@ -127,13 +126,13 @@ export const writeRun = (folder: string, run: RunRecord): void => writeJson(fold
 export const writeVerdict = (folder: string, verdict: VerdictRecord): void =>
   writeJson(folder, files.verdict, verdict)
 
-/** Writes text into a file of the run that appears whole or not at all. */
+/** Writes a file atomically. */
 export const writeWhole = (folder: string, name: string, text: string): void => {
   const path = join(folder, name)
   const aside = join(folder, `.${name}.${process.pid}.tmp`)
   attempt(path, 'cannot be written', () => {
     try {
-      // A received folder may have a link of this name, which writing would follow.
+      // An untrusted folder may have a symbolic link with this name, and writing would follow it.
       rmSync(aside, { force: true })
       writeFileSync(aside, text, { flag: 'wx', flush: true })
       replaceFile(aside, path)
@@ -144,8 +143,8 @@ export const writeWhole = (folder: string, name: string, text: string): void => 
 }
 
 /**
- * Appends events to a run's `history.jsonl`. A line reaches the file whole or is taken back, so after a failed write
- * every line in the file is intact, and the lines that did not fit are kept and written by the next flush that succeeds.
+ * Appends events to a run's `history.jsonl`. A partly written line is rolled back, so the file has only complete lines after
+ * a failed write. The unwritten lines stay buffered until a flush succeeds.
  */
 export class HistoryLog {
   readonly #path: string
@@ -168,12 +167,12 @@ export class HistoryLog {
     if (this.#lines.length > FLUSH_CHARACTERS) this.flush()
   }
 
-  /** Hands all appended lines to the operating system. @throws StoreError when it takes no more */
+  /** Hands all appended lines to the operating system. @throws StoreError if the write fails */
   flush(): void {
     const bytes = Buffer.from(this.#lines)
     let done = 0
     try {
-      // A nearly full disk takes them in parts.
+      // A nearly full disk can cause short writes.
       while (done < bytes.length) done += writeSync(this.#file, bytes, done)
       this.#lines = ''
       this.#written += done
@@ -186,7 +185,7 @@ export class HistoryLog {
     }
   }
 
-  /** Flushes and closes; the file is closed even when the flush throws. Twice is fine. */
+  /** Flushes and closes the file, which is closed even if the flush throws. Idempotent. */
   close(): void {
     if (!this.#open) return
     this.#open = false
@@ -206,7 +205,7 @@ const FLUSH_CHARACTERS = 8 * 1024 * 1024
 const writeJson = (folder: string, name: string, value: unknown): void =>
   writeWhole(folder, name, `${JSON.stringify(value, null, 2)}\n`)
 
-/** Removes the torn line that a failed write left at the end; the file appends, so the next starts there. */
+/** Removes the torn line that a failed write left. The file is in append mode, so the next write starts at the new end. */
 const takeBack = (file: number, length: number): void => {
   try {
     ftruncateSync(file, length)
@@ -215,7 +214,10 @@ const takeBack = (file: number, length: number): void => {
   }
 }
 
-/** `latest` is a convenience: a file system without links must not cost the run, and a user's file of that name stays. */
+/**
+ * Points `latest` at a run, best effort: a file system without links must not fail the run, and a user's file of that name
+ * is kept.
+ */
 export const pointLatest = (store: string, id: string): void => {
   const aside = join(store, `.${LATEST}.${process.pid}.tmp`)
   try {
@@ -228,7 +230,7 @@ export const pointLatest = (store: string, id: string): void => {
   }
 }
 
-/** Does something with a file. @throws StoreError that names the file and says what could not be done */
+/** Runs a file operation. @throws StoreError that names the file, what failed and why */
 export const attempt = <T>(path: string, what: string, action: () => T): T => {
   try {
     return action()

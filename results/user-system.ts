@@ -44,7 +44,7 @@ export const hostsSystem = z.strictObject({
 })
 export type HostsSystem = z.infer<typeof hostsSystem>
 
-/** A text is the path of a file that exports a system. */
+/** A string is the path of a file that exports a system. */
 export const userSystem = z.union([z.string(), composeSystem, programSystem, hostsSystem])
 export type UserSystem = z.infer<typeof userSystem>
 
@@ -69,7 +69,7 @@ export const systemOptionNames = {
   evidenceCommand: 'evidence-command',
 } as const
 
-/** The words that name a system on the command line. */
+/** The command-line arguments that specify a system. */
 export const formatSystem = (system: UserSystem): readonly string[] =>
   typeof system === 'string'
     ? [system]
@@ -79,7 +79,7 @@ export const formatSystem = (system: UserSystem): readonly string[] =>
           .flatMap((value) => (value === true ? [`--${option}`] : [`--${option}`, String(value)])),
       )
 
-/** The same system with other paths. A program's command is changed word by word. */
+/** Applies `move` to a system's paths. For a program, it is applied to every word of the command. */
 export const mapPaths = (system: UserSystem, move: (path: string) => string): UserSystem => {
   if (typeof system === 'string') return move(system)
   if ('program' in system)

@@ -9,7 +9,7 @@ describe("Wilson's interval", () => {
     [0, 10, 0, 0.2775],
     [10, 10, 0.7225, 1],
     [0, 0, 0, 1],
-  ])('%d of %d', (successes, runs, low, high) => {
+  ])('for %d of %d runs matches the value computed by hand', (successes, runs, low, high) => {
     const [from, to] = wilsonInterval(successes, runs)
     expect(from).toBeCloseTo(low, 3)
     expect(to).toBeCloseTo(high, 3)

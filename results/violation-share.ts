@@ -29,8 +29,9 @@ const percent = (share: number): string => `${Math.round(100 * share)} %`
 const Z = 1.959964
 
 /**
- * Wilson's score interval (1927). Unlike the normal approximation it also works for few runs, and for a share of 0 or
- * 1.
+ * The 95 % confidence interval of a proportion, by Wilson's score method (1927): all true rates from which the observed
+ * share is at most `Z` standard errors away. Unlike the normal approximation, it also works for few runs and for a share of
+ * 0 or 1. For example, 0 of 10 gives 0 to 0.28, and 5 of 10 gives 0.24 to 0.76.
  */
 export const wilsonInterval = (successes: number, runs: number): [low: number, high: number] => {
   if (runs === 0) return [0, 1]

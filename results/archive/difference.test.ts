@@ -17,11 +17,11 @@ const side = ({ run, verdict, history }: ReturnType<typeof sample>, change: obje
   numbers: numbersOf(history),
 })
 
-describe('two runs', () => {
+describe('a comparison of two runs', () => {
   const set = sample('set')
   const register = sample('register', false)
 
-  test('of one kind differ in nothing but what was changed', () => {
+  test('lists only the changed parameters, and ignores ids and clock origins', () => {
     const found = difference(
       side(set, { clockOrigin: '2026-11-21T04:57:58.000Z' }),
       side(set, { seed: 7, id: 'other', rate: 99, clockOrigin: '2026-11-22T00:00:00.000Z' }),
@@ -35,7 +35,7 @@ describe('two runs', () => {
     expect(runDifference.parse(found)).toEqual(found)
   })
 
-  test('of two kinds are told apart in plan, verdict, operations and faults', () => {
+  test('lists differences in parameters, verdicts, operations and faults', () => {
     const found = difference(side(set), side(register))
     expect(runDifference.parse(found)).toEqual(found)
     expect(found.runs.map(({ outcome }) => outcome)).toEqual(['violation', 'valid'])
@@ -62,7 +62,7 @@ describe('two runs', () => {
     )
   })
 
-  test('are told as well when one of them is damaged', () => {
+  test('works when one run is damaged', () => {
     const broken: Side = {
       stored: { folder: '/runs/x', run: undefined, verdict: undefined, missing: ['no run.json'] },
       numbers: undefined,
@@ -81,7 +81,7 @@ describe('two runs', () => {
     )
   })
 
-  test('read as tables of their width', () => {
+  test('is printed as tables that fit the given width', () => {
     const text = differenceText(difference(side(set), side(register)), 100)
     for (const row of text.split('\n')) expect(stringWidth(row), row).toBeLessThanOrEqual(100)
     expect(text).toMatch(/found +A +B\n {2}lost \(set\) +1 anomaly +no anomalies/)
@@ -89,7 +89,7 @@ describe('two runs', () => {
   })
 })
 
-test('the numbers of a run are what a count of its history gives', () => {
+test('the statistics of a run match a direct count of its history', () => {
   const { history } = sample('register')
   const numbers = numbersOf(history)
   const clients = [...history].filter(({ process }) => process !== 'nemesis')
@@ -125,8 +125,8 @@ const row = (change: Partial<RunRow>): RunRow => ({
   ...change,
 })
 
-describe('rows', () => {
-  test('are chosen by fields and words', () => {
+describe('run rows', () => {
+  test('can be filtered by fields and by search words', () => {
     const rows = [
       row({ id: 'a' }),
       row({ id: 'b', system: 'raft', outcome: 'violation', says: 'Stale read' }),
@@ -145,7 +145,7 @@ describe('rows', () => {
     expect(ids({ search: 'stale etcd' })).toEqual([])
   })
 
-  test('are of one configuration whatever their seed, time, version and the order of their faults', () => {
+  test('share a configuration regardless of seed, start time, version and fault order', () => {
     const of = (change: Partial<RunRow>) => configurationOf(row(change))
     const same = { seed: 5, startedAt: '2027', systemVersion: '4', faults: ['pause', 'kill'] }
     expect(of({ ...same, id: 'x', outcome: 'violation' })).toBe(of({}))
@@ -160,7 +160,7 @@ describe('rows', () => {
     for (const other of others) expect(of(other), JSON.stringify(other)).not.toBe(of({}))
   })
 
-  test('stand in a table with their whole id and nothing that moves a terminal', () => {
+  test('are printed with their full id and without terminal control sequences', () => {
     const id = 'x'.repeat(120)
     const nasty = 'a\u001b[2J\u202eb'
     const texts = runsText([row({ id, outcome: 'violation', says: nasty, faults: [nasty] })], 150)

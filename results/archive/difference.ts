@@ -1,6 +1,6 @@
 /**
- * What is different between two runs: what they were to do, what was found, and the numbers. Fields that are
- * the same are left out, except for the numbers, which say little without the ones beside them.
+ * Compares two runs: their parameters, verdicts and statistics. Equal fields are omitted, except for the statistics, which
+ * only make sense next to each other.
  */
 import { basename } from 'node:path'
 import { z } from 'zod'
@@ -12,7 +12,7 @@ import { type RunNumbers, runNumbers } from './numbers.ts'
 import { outcomeOf, rowOutcomes } from './row.ts'
 import type { StoredRun } from './stored.ts'
 
-/** One run to be compared; a history that cannot be read has no numbers. */
+/** One side of a comparison. `numbers` is undefined if the history is unreadable. */
 export interface Side {
   readonly stored: StoredRun
   readonly numbers: RunNumbers | undefined
@@ -112,7 +112,7 @@ interface Compared<T> {
   readonly values: Pair<T | null>
 }
 
-/** What either of two runs has by name. */
+/** Full outer join of two lists by name. */
 const paired = <T>(sides: Pair<Iterable<readonly [string, T]>>): readonly Compared<T>[] => {
   const [a, b] = [new Map(sides[0]), new Map(sides[1])]
   return [...new Set([...a.keys(), ...b.keys()])].map((name) => ({
@@ -123,14 +123,14 @@ const paired = <T>(sides: Pair<Iterable<readonly [string, T]>>): readonly Compar
 
 const isDifferent = ({ values: [a, b] }: Compared<unknown>): boolean => a !== b
 
-/** How many anomalies there are of each checker and type. */
+/** Counts anomalies by checker and type. */
 const countAnomalies = (verdict: VerdictRecord | undefined): ReadonlyMap<string, number> =>
   tally(verdict?.anomalies.map(({ type, checker }) => `${checker} ${type}`) ?? [])
 
-/** Told elsewhere, or different in any two runs, as is the subnet. */
+/** Fields that are not compared, because they are reported elsewhere or differ between any two runs. */
 const OWN: ReadonlySet<string> = new Set(['version', 'id', 'startedAt', 'clockOrigin', 'command'])
 
-/** A plan as one level of fields with short texts. */
+/** Flattens `run.json` into pairs of a field name and a short text. */
 const fieldsOf = (run: RunRecord | undefined): readonly (readonly [string, string])[] => {
   if (run === undefined) return []
   const { schedule, members, environment, options, claim, ...rest } = run
@@ -152,7 +152,7 @@ const text = (value: unknown): string => {
   return Array.isArray(value) ? value.join(', ') : shown(value, 200)
 }
 
-/** A schedule in short: how long it is and what it does when. */
+/** Summarizes a schedule: the number of episodes, and the fault and start time of the first few. */
 const episodesOf = (text: string | null): string | null => {
   if (text === null) return null
   const { episodes, calls } = JSON.parse(text) as RunRecord['schedule']

@@ -1,7 +1,7 @@
 /**
- * What `--json` prints, one schema a command: docs/json.md is made of them, and a test holds what the commands
- * print against them. A document has a `version`, which changes when a field goes or means something else; new
- * fields may come at any time. Nothing of this is loaded by the commands themselves.
+ * The schema of each command's `--json` output. docs/json.md is generated from these schemas, and a test validates the
+ * commands' output against them. A document's `version` changes when a field is removed or changes its meaning; new fields
+ * may be added at any time. The commands themselves do not load this module.
  */
 import { z } from 'zod'
 import { campaignRecord } from '../campaign.ts'
@@ -21,7 +21,7 @@ const texts = z.array(z.string())
 const versioned = <T extends z.ZodRawShape>(shape: T) =>
   z.object({ version: z.literal(1), ...shape })
 
-/** The parts that several documents have, by name. */
+/** Schemas that several documents share, by name. */
 export const parts = {
   verdict: verdictRecord,
   reason,
@@ -67,7 +67,7 @@ const build = z.object({
   commit: z.string().exactOptional(),
 })
 
-/** What decides the exit code. */
+/** The fields that determine the exit code. */
 const conclusion = { outcome: z.enum(outcomes), reasons: z.array(reason) }
 
 const minimized = {
@@ -81,7 +81,7 @@ const minimized = {
     .describe('in real time: how often the minimized run showed the anomaly again'),
 }
 
-/** Command → what its `--json` prints. */
+/** The schema of the `--json` output, by command. */
 export const documents: Readonly<Record<string, z.ZodObject>> = {
   test: versioned({
     folder: z.string().exactOptional().describe('folder of the first run with the worst outcome'),

@@ -42,7 +42,7 @@ const outcomes = (index = new RunIndex(store)) =>
   index.rows().map(({ id, outcome }) => `${id} ${outcome}`)
 
 describe('the index of a store', () => {
-  test('has a row for every run, newest first, with what its files say', () => {
+  test('has a row for every run, newest first, with the data from its files', () => {
     keep('a', 'register', '2026-01-02T00:00:00.000Z')
     keep('b', 'set', '2026-01-03T00:00:00.000Z')
     writeRun(createRunFolder(store, 'c'), {
@@ -64,7 +64,7 @@ describe('the index of a store', () => {
     expect(rows[1]).toMatchObject({ says: '', promised: samples.register.run.claim.model })
   })
 
-  test('counts operations where the verdict has them', () => {
+  test('takes the operation counts from the statistics in the verdict', () => {
     const stats = { 'ok.read': 3, 'ok.write': 4, 'fail.read': 1, 'info.write': 2 }
     const numbers = { ...stats, okPerSecond: 9.5, 'latencyMs.p99': 7, 'latencyMs.read.p99': 1 }
     const folder = keep('a', 'register')
@@ -74,12 +74,12 @@ describe('the index of a store', () => {
     expect(row!.counts).toEqual({ ok: 7, fail: 1, info: 2, okPerSecond: 9.5, p99Ms: 7 })
   })
 
-  test('sees what comes, changes and goes, and reads nothing else', () => {
+  test('notices added, changed and removed runs, and does not reread the others', () => {
     const a = keep('a', 'register')
     const b = keep('b', 'set')
     const index = new RunIndex(store)
     expect(outcomes(index)).toEqual(['b violation', 'a valid'])
-    // A change behind the folder's back is not seen: nothing was read that had not changed.
+    // An in-place edit leaves the folder's mtime unchanged, so it goes unnoticed. This shows that the run is not reread.
     const path = join(b, 'verdict.json')
     writeFileSync(path, readFileSync(path, 'utf8').replace('"violation"', '"unknown"'))
     expect(outcomes(index)).toEqual(['b violation', 'a valid'])
@@ -92,7 +92,7 @@ describe('the index of a store', () => {
     expect(outcomes()).toEqual(['c violation', 'a unknown'])
   })
 
-  test('sees a verdict that comes within one tick of the clock of folders', () => {
+  test("notices a new verdict even if the folder's mtime is unchanged", () => {
     const folder = createRunFolder(store, 'a')
     writeRun(folder, { ...samples.set.run, id: 'a' })
     utimesSync(folder, 100, 100)
@@ -109,7 +109,7 @@ describe('the index of a store', () => {
     ['of another version', (text: string) => text.replace('"version":1', '"version":2')],
     ['with a row that is none', (text: string) => text.replace('"seed":45100', '"seed":"x"')],
     ['no JSON', () => '\0\0\0'],
-  ])('is made again when its file is %s', (_, damage) => {
+  ])('is rebuilt when its file is %s', (_, damage) => {
     keep('a', 'register')
     outcomes()
     const path = join(store, INDEX)
@@ -119,7 +119,7 @@ describe('the index of a store', () => {
     expect(readFileSync(path, 'utf8')).toBe(good)
   })
 
-  test('shows a damaged run as what it is, beside the others', () => {
+  test('lists damaged runs as damaged, along with the others', () => {
     keep('a', 'register')
     writeWhole(keep('b', 'set'), 'run.json', '{"version":1')
     writeWhole(keep('c', 'set'), 'verdict.json', '[]')
@@ -130,7 +130,7 @@ describe('the index of a store', () => {
     expect(damaged!.says).toMatch(/run\.json is not JSON/)
   })
 
-  test('quotes nothing of a file that a link leads to', () => {
+  test('does not leak the content of a file behind a symbolic link', () => {
     const secret = join(root, 'secret')
     writeFileSync(secret, 'secret')
     const path = join(keep('a', 'register'), 'run.json')
@@ -141,9 +141,9 @@ describe('the index of a store', () => {
     expect(JSON.stringify(row)).not.toContain('"secret')
   })
 
-  test('is done without where the store may only be read', () => {
+  test('still lists the runs of a read-only store', () => {
     keep('a', 'register')
-    // A folder in its place: root may write anything.
+    // Root ignores permissions, so block the index file with a folder of the same name.
     mkdirSync(join(store, INDEX))
     chmodSync(store, 0o555)
     expect(outcomes()).toEqual(['a valid'])
@@ -152,31 +152,32 @@ describe('the index of a store', () => {
   })
 })
 
-describe('what is no store is refused in one line', () => {
+describe('opening a store', () => {
   const refused = (path: string, says: RegExp) => {
     expect(() => new RunIndex(path)).toThrow(says)
     expect(() => new RunIndex(path)).toThrow(StoreError)
   }
-  test('a folder that does not exist', () => refused(join(store, 'nowhere'), /no such folder/))
-  test('a run', () => refused(keep('a', 'set'), /is a run's folder, not a store/))
-  test('a folder of other things, in which no index is left', () => {
+  test('rejects a folder that does not exist', () =>
+    refused(join(store, 'nowhere'), /no such folder/))
+  test("rejects a run's folder", () => refused(keep('a', 'set'), /is a run's folder, not a store/))
+  test('rejects an unrelated folder, and leaves no index in it', () => {
     writeFileSync(join(store, 'letter.txt'), '')
     refused(store, /nothing in it is a run's folder/)
     expect(existsSync(join(store, INDEX))).toBe(false)
   })
-  test('a file', () => {
+  test('rejects a file', () => {
     writeFileSync(join(store, 'file'), '')
     refused(join(store, 'file'), /is not a store: part of the path is not a folder/)
   })
-  test('but an empty folder is one', () => expect(outcomes()).toEqual([]))
-  test('and so is a folder that has only the output of campaigns and of CI', () => {
+  test('accepts an empty folder', () => expect(outcomes()).toEqual([]))
+  test('accepts a folder that has only the output of campaigns and CI', () => {
     for (const name of ['campaigns', 'ci', 'ci-2']) mkdirSync(join(store, name))
     expect(outcomes()).toEqual([])
   })
 })
 
-describe('a run is named', () => {
-  test('by id, by its beginning or end where that is enough, as latest and by its folder', () => {
+describe('resolving a run', () => {
+  test('accepts an id, a unique prefix or suffix, latest, or a folder', () => {
     const first = keep('20260102T000000-etcd-a1', 'register')
     const second = keep('20260103T000000-etcd-b2', 'set')
     const of = (text: string) => resolveRun(store, text)
@@ -192,19 +193,19 @@ describe('a run is named', () => {
     expect(() => of(root)).toThrow(/not a run's folder/)
   })
 
-  test('by its id also if "schism ci" made it', () => {
+  test('finds runs that "schism ci" made', () => {
     const folder = join(store, 'ci/runs/20260102T000000-etcd-c3')
     cpSync(keep('a', 'set'), folder, { recursive: true })
     expect(resolveRun(store, 'c3')).toBe(folder)
   })
 
-  test('exactly, though another one begins with it', () => {
+  test('prefers an exact id to a longer id with that prefix', () => {
     const short = keep('run', 'register')
     keep('run-2', 'set')
     expect(resolveRun(store, 'run')).toBe(short)
   })
 
-  test('as latest in a store without a link, and in one without runs', () => {
+  test('takes the newest run for latest if the link is missing, and fails if there are no runs', () => {
     keep('a', 'set')
     const newest = keep('b', 'set')
     rmSync(join(store, 'latest'))

@@ -1,9 +1,9 @@
 /**
- * The runs of a store as rows, thousands of them without reading thousands of files: `.index.json` in the
- * store has the row of every run with the time of its folder, which changes whenever a file in it is made or
- * replaced. Only what is new or changed is read. The index holds nothing that the runs do not say: one that is
- * damaged, or of another version, is made again, and where it cannot be written (a read-only disk) all goes on
- * without. It appears whole or not at all; of two writers at a time either leaves a right one.
+ * Lists thousands of runs without reading thousands of files. The store's `.index.json` caches each run's row with the mtime
+ * of its folder, which changes whenever a file in it is created or replaced. Only new or changed runs are read.
+ *
+ * The index is only a cache. It is rebuilt if it is damaged or has another version, and listing still works if it cannot be
+ * written (a read-only disk). It is replaced atomically, so concurrent writers leave a valid index.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
@@ -12,20 +12,20 @@ import { readRegular } from '../regular-file.ts'
 import { attempt, files, StoreError, storeFolders, writeWhole } from '../store.ts'
 import { type RunRow, readRow } from './row.ts'
 
-/** The index' file in the store. */
+/** The name of the index file in the store. */
 export const INDEX = '.index.json'
 
-/** A run with the time of its folder, ms. */
+/** A run's row with the mtime of its folder. */
 interface Indexed {
   readonly changedMs: number
   readonly row: RunRow
 }
 
-/** The first line of the file; the second one has the runs. */
+/** The first line of the index file. The second line holds the runs. */
 interface Head {
-  /** Another number for other rows. */
+  /** Changes whenever the shape of a row changes. */
   readonly version: number
-  /** Of the second line: what was written by this version and is whole needs no other check. */
+  /** Checksum of the second line. If it and the version match, the rows need no schema validation. */
   readonly sha256: string
 }
 
@@ -36,14 +36,14 @@ export class RunIndex {
   private known = new Map<string, Indexed>()
   private sorted: readonly RunRow[] = []
 
-  /** @throws StoreError when the folder is no store */
+  /** @throws StoreError if the folder is not a store */
   constructor(private readonly store: string) {
     requireStore(store)
     for (const one of read(join(store, INDEX))) this.known.set(one.row.id, one)
     this.sort()
   }
 
-  /** All runs, newest first. O(runs) to look at their folders; reads those that changed. */
+  /** All runs, newest first. Stats every run's folder, and reads only the runs that changed. */
   rows(): readonly RunRow[] {
     const before = this.known
     const now = new Map<string, Indexed>()
@@ -72,7 +72,7 @@ export class RunIndex {
     try {
       writeWhole(this.store, INDEX, `${JSON.stringify(head)}\n${runs}\n`)
     } catch (error) {
-      // A store that may only be read is read all the same.
+      // A read-only store works without an index file.
       if (!(error instanceof StoreError)) throw error
     }
   }
@@ -83,11 +83,11 @@ const newestFirst = (a: RunRow, b: RunRow): number => {
   return a.id < b.id ? 1 : -1
 }
 
-/** The run in a folder: as it is known, where nothing has changed. Undefined for what is no run. */
+/** Returns the cached entry if the folder is unchanged, and rereads the run otherwise. Undefined if the folder is not a run. */
 const current = (folder: string, kept: Indexed | undefined): Indexed | undefined => {
   const changedMs = statSync(folder, { throwIfNoEntry: false })?.mtimeMs
   if (changedMs === undefined) return undefined
-  // A verdict may come within the same tick of the clock of folders.
+  // Folder mtimes are coarse, so a verdict can be written without changing the mtime.
   const isSettled = kept?.row.outcome !== 'unfinished' || !existsSync(join(folder, files.verdict))
   if (kept?.changedMs === changedMs && isSettled) return kept
   if (!existsSync(join(folder, files.run))) return undefined
@@ -113,7 +113,7 @@ const foldersOf = (store: string): readonly string[] =>
     .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
     .map(({ name }) => name)
 
-/** @throws StoreError for what holds no runs: a typing error must not read as "there are none" */
+/** A mistyped path must not look like an empty store. @throws StoreError if the path is not a store */
 const requireStore = (store: string): void => {
   if (!existsSync(store))
     throw new StoreError(`${store} is not a store: no such folder; "schism test" makes it`)

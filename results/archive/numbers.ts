@@ -1,6 +1,6 @@
 /**
- * What was done in a run, in numbers: operations by kind with their latencies, faults by name, changes of
- * leader. Read from the history; printed by `schism show --json` and compared by `schism diff`.
+ * Statistics of a run, computed from its history: operations and latencies by kind, faults by name, and leader changes.
+ * `schism show --json` prints them and `schism diff` compares them.
  */
 import { z } from 'zod'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -45,7 +45,7 @@ export const runNumbers = z.object({
 })
 export type RunNumbers = z.infer<typeof runNumbers>
 
-/** Gathers the numbers of a history. O(events). */
+/** Computes the statistics of a history. O(events). */
 export const numbersOf = (history: History): RunNumbers => {
   const { kinds, operations, ok, okPerSecond, endNs } = measure(history)
   const { leaders, leaderChanges, recoveryMs } = readRunEvents(history)

@@ -1,4 +1,4 @@
-/** Reads a file that holds JSON of a known shape, and says in one line where it does not. */
+/** Reads a JSON file and validates it against a schema. Errors are one line long. */
 
 import type { z } from 'zod'
 import { refuseDeepNesting } from '../formats/rounded-numbers.ts'

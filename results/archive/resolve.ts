@@ -1,11 +1,11 @@
-/** Finds the run that somebody means: its id, the beginning or the end of it, `latest`, or its folder. */
+/** Resolves a reference to a run: its id, a prefix or suffix of the id, `latest`, or its folder. */
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { distance } from 'fastest-levenshtein'
 import { withSlashes } from '../platform.ts'
 import { files, LATEST, listRuns, runFolder, StoreError, storeFolders } from '../store.ts'
 
-/** The folder of a run. @throws StoreError when there is none or more than one */
+/** Returns the folder of the run. @throws StoreError if no run or more than one run matches */
 export const resolveRun = (store: string, text: string): string => {
   // Some file systems have no links.
   if (basename(text) === LATEST && text !== LATEST && !existsSync(text))
@@ -42,7 +42,7 @@ const asFolder = (path: string): string => {
   )
 }
 
-/** What the link points at: the run that began last, with a plan or not. */
+/** The target of the `latest` link: the most recently started run, even if it has no `run.json` yet. */
 const latest = (store: string): string => {
   const link = join(store, LATEST)
   if (existsSync(link)) return runFolder(store, basename(realpathSync(link)))

@@ -1,7 +1,6 @@
 /**
- * A run in one line: what tables, the index and the history of a configuration know of it. It is read from
- * `run.json` and `verdict.json` alone, never from the history; whatever of them is missing or damaged still
- * leaves a line that says so.
+ * A one-line summary of a run, used by tables, the index, and the list of a configuration's past runs. It is read from
+ * `run.json` and `verdict.json` only, never from the history. If either file is missing or damaged, the row says so.
  */
 import { lstatSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -14,7 +13,7 @@ import { files, StoreError } from '../store.ts'
 import { readJson } from './read-json.ts'
 import { reason } from './verdict.ts'
 
-/** A verdict's, or why there is none yet: it still goes on or was killed; its files cannot be read. */
+/** The outcomes of a verdict, plus `unfinished` (still running, or killed) and `damaged` (unreadable files). */
 export const rowOutcomes = [...outcomes, 'unfinished', 'damaged'] as const
 
 const count = z.number().int().nonnegative()
@@ -54,7 +53,7 @@ export const runRow = z.object({
 })
 export type RunRow = z.infer<typeof runRow>
 
-/** What a row needs of a plan; the rest may be of another version. */
+/** The fields of `run.json` that a row needs. The others are not validated, so they may come from another version. */
 const planPart = runRecord.pick({
   startedAt: true,
   system: true,
@@ -79,7 +78,7 @@ const verdictPart = z.object({
   checkers: z.record(z.string(), z.object({ stats: z.record(z.string(), z.unknown()).optional() })),
 })
 
-/** Reads a run's row. Never throws for what its files hold. */
+/** Reads a run's row. Damaged files give a `damaged` row instead of an exception. */
 export const readRow = (folder: string): RunRow => {
   try {
     for (const name of [files.run, files.verdict]) refuseLink(join(folder, name))
@@ -90,7 +89,7 @@ export const readRow = (folder: string): RunRow => {
   }
 }
 
-/** What is wrong with a file is quoted: it must be the run's own. */
+/** Error messages quote the file's content, so following a symbolic link could leak another file. */
 const refuseLink = (path: string): void => {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink())
     throw new StoreError(`${path} is a link, which no file of a run is`)
@@ -128,7 +127,7 @@ const judged = (folder: string): Judgement => {
 
 const SAYS_MAX = 200
 
-/** The numbers of the checker that counts. */
+/** Extracts operation counts and latencies from the result of the `stats` checker. */
 const countsOf = (
   checkers: Readonly<Record<string, { stats?: Readonly<Record<string, unknown>> | undefined }>>,
 ): RunRow['counts'] => {
@@ -170,6 +169,6 @@ const damaged = (folder: string, says: string): RunRow => ({
   anomalies: [],
 })
 
-/** A run's outcome as a row has it. */
+/** The verdict's outcome, or `unfinished` if there is no verdict. */
 export const outcomeOf = (verdict: VerdictRecord | undefined): RunRow['outcome'] =>
   verdict?.outcome ?? 'unfinished'

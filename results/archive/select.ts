@@ -1,20 +1,20 @@
-/** Chooses among runs: by words and by fields, as `schism runs` and the pages of `schism serve` do. */
+/** Filters runs by search words and by fields, for `schism runs` and the pages of `schism serve`. */
 import type { RunRow } from './row.ts'
 
 export interface Selection {
-  /** Words that all stand somewhere in a run's row, in any case. */
+  /** Every word must occur somewhere in the run's row. Case is ignored. */
   readonly search?: string
   readonly systems?: readonly string[]
   readonly workloads?: readonly string[]
-  /** Faults that were all asked for. */
+  /** The run must have requested all of these faults. */
   readonly faults?: readonly string[]
   readonly outcomes?: readonly string[]
   readonly seed?: number
-  /** Begun at this time or later; ISO 8601. */
+  /** Earliest start time; ISO 8601. */
   readonly since?: string
 }
 
-/** The runs that fit, in their order. O(runs). */
+/** The matching runs, in their original order. O(runs). */
 export const selectRuns = (rows: readonly RunRow[], chosen: Selection): readonly RunRow[] => {
   const { search = '', systems = [], workloads = [], faults = [], outcomes = [] } = chosen
   const { seed, since } = chosen
@@ -48,7 +48,7 @@ const holdsAll = (row: RunRow, words: readonly string[]): boolean => {
   return words.every((word) => text.includes(word))
 }
 
-/** What the runs of one configuration share: all that was asked for, but not the seed, nor who ran it. */
+/** A key for grouping runs by configuration. It ignores the seed, the start time and the versions. */
 export const configurationOf = (row: RunRow): string => {
   const { system, workload, template, cluster, nodes, timeLimitS, rate, concurrency } = row
   const options = Object.entries(row.options).toSorted(([a], [b]) => (a < b ? -1 : 1))

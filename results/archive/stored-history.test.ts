@@ -14,7 +14,7 @@ const sample = sampleRun('register', { seconds: 20 })
 const events = [...sample.history]
 let nth = 0
 
-/** A run with so many events in its history. */
+/** Stores a run with the first `count` events of the sample history. */
 const keep = (count = events.length): string => {
   const folder = createRunFolder(store, `run-${nth++}`)
   writeRun(folder, sample.run)
@@ -27,13 +27,13 @@ const keep = (count = events.length): string => {
 const stored = (folder: string) => storedHistory(readStored(folder))
 
 describe('a stored run', () => {
-  test('that is whole misses nothing', () => {
+  test('that is intact has nothing missing', () => {
     const { history, numbers, missing } = stored(keep())
     expect(history.length).toBe(events.length)
     expect([numbers?.operations, missing]).toEqual([expect.any(Number), []])
   })
 
-  test('with a line that is none shows what stands before it, and says where it is', () => {
+  test('with a malformed line keeps the events before it, and reports the line number', () => {
     const folder = keep(100)
     appendFileSync(join(folder, files.history), 'garbage\n{"type":"ok"}\n')
     const { history, numbers, missing } = stored(folder)
@@ -44,7 +44,7 @@ describe('a stored run', () => {
     ])
   })
 
-  test('without a history, with an empty one or a folder in its place shows the rest', () => {
+  test('with a missing, empty or linked history still has its run record and verdict', () => {
     const gone = keep(0)
     expect(stored(gone).missing).toEqual([expect.stringMatching(/ended before its first event/)])
     rmSync(join(gone, files.history))
@@ -54,7 +54,7 @@ describe('a stored run', () => {
     expect(readStored(gone)).toMatchObject({ run: { seed: 45100 }, verdict: { valid: true } })
   })
 
-  test('with damaged files says each of them, and is unknown', () => {
+  test('with damaged files reports each of them, and has the outcome unknown', () => {
     const folder = keep()
     writeWhole(folder, files.run, '{')
     writeFileSync(join(folder, files.verdict), '{"version":1}')

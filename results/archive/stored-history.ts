@@ -1,4 +1,4 @@
-/** The history of a stored run with its numbers; one that cannot be read is missing and stops nothing. */
+/** Loads the history of a stored run and its statistics. An unreadable history is listed in `missing` and is not an error. */
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { History } from '../../checkers/core/history/history.ts'
@@ -9,7 +9,7 @@ import type { Side } from './difference.ts'
 import { numbersOf } from './numbers.ts'
 import { readStored, type StoredRun } from './stored.ts'
 
-/** Reads the history of a run, which is empty where it cannot be read, and says what is missing of the run. O(events). */
+/** Reads a run's history and adds any problems to `missing`. The history is empty if none of it is readable. O(events). */
 export const storedHistory = ({ folder, missing }: StoredRun) => {
   const path = join(folder, files.history)
   try {
@@ -24,7 +24,7 @@ export const storedHistory = ({ folder, missing }: StoredRun) => {
   }
 }
 
-/** What stands before the line with which something is wrong. */
+/** Salvages the events before the first malformed line. */
 const before = (path: string, { message }: FormatError, missing: readonly string[]) => {
   const [, line] = /^:(\d+): /.exec(message.slice(path.length)) ?? []
   if (line === undefined || statSync(path).size > PREFIX_BYTES) return without(missing, message)
@@ -41,10 +41,10 @@ const before = (path: string, { message }: FormatError, missing: readonly string
   }
 }
 
-/** Of a larger file nothing is shown that is damaged: it is held in memory for it. */
+/** Larger damaged files are not salvaged, because salvaging loads the whole file into memory. */
 const PREFIX_BYTES = 256 * 2 ** 20
 
-/** A run to be compared. */
+/** Loads a run as one side of a comparison. */
 export const sideOf = (folder: string): Side => {
   const stored = readStored(folder)
   const { numbers, missing } = storedHistory(stored)

@@ -1,6 +1,6 @@
 /**
- * A stored run as far as it can be read: a run that was killed has no verdict, a damaged one may lack anything.
- * What is missing is said, and the rest is there to be shown.
+ * Reads as much of a stored run as possible: a killed run has no verdict, and a damaged run may lack any file. Unreadable
+ * files are listed in `missing`; the other fields are still returned.
  */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -16,11 +16,11 @@ export interface StoredRun {
   readonly folder: string
   readonly run: RunRecord | undefined
   readonly verdict: VerdictRecord | undefined
-  /** What cannot be shown and why, one line each. */
+  /** One line for each missing or unreadable file, with the reason. */
   readonly missing: readonly string[]
 }
 
-/** Reads what a run's folder holds beside its history. Never throws for what is in the files. */
+/** Reads a run's `run.json` and `verdict.json`. Damaged files are listed in `missing` instead of throwing. */
 export const readStored = (folder: string): StoredRun => {
   const missing: string[] = []
   const tried = <T>(read: () => T): T | undefined => {
@@ -48,7 +48,7 @@ export const readVerdict = (folder: string): VerdictRecord => {
   return witness === undefined ? verdict : { ...verdict, witness: witness as Witness }
 }
 
-/** The verdict as reports tell it, with what is missing of the run; unknown where there is none. */
+/** The verdict for reports, with `missing` added to its notes. A run without a verdict is reported as unknown. */
 export const toldVerdict = (
   { folder, verdict }: StoredRun,
   missing: readonly string[],

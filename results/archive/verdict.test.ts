@@ -7,7 +7,7 @@ import { verdictRecord } from './verdict.ts'
 
 const findings = listFindings(join(import.meta.dirname, '../../corpus/findings'))
 
-test('the schema of verdicts knows every field of all that were ever kept', () => {
+test('the verdict schema preserves every field of every verdict in the corpus', () => {
   expect(findings.length).toBeGreaterThan(50)
   for (const folder of findings) {
     const verdict = JSON.parse(readFileSync(join(folder, files.verdict), 'utf8'))

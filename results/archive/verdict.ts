@@ -1,6 +1,6 @@
 /**
- * The shape of a verdict as it is stored and printed, from which `VerdictRecord` follows. Unknown fields, of a later
- * version, are left out when one is read.
+ * The schema of a stored or printed verdict; `VerdictRecord` is derived from it. Parsing drops unknown fields, which a later
+ * version may have added.
  */
 import { z } from 'zod'
 import { outcomes, reasonCodes } from '../outcome.ts'

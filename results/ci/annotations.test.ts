@@ -1,4 +1,4 @@
-/** GitHub's workflow commands: one a line, within the limits, and nothing that a system said is one of them. */
+/** GitHub's workflow commands: one per line, within the limits, and safe from injection by a system's output. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { annotationLimits, annotations } from './annotations.ts'
@@ -7,7 +7,7 @@ import { anyRecord, caseOf, ended, oneOfEach, recordOf } from './testing/sample.
 const shape = /^::(error|warning) title=([^:,\r\n]*)::([^\r\n]*)$/u
 
 describe('annotations', () => {
-  test('are errors for violations and failures, and warnings for what has no verdict', () => {
+  test('are errors for violations and harness failures, and warnings for cases without a verdict', () => {
     const lines = annotations(oneOfEach())
     expect(lines.map((line) => shape.exec(line)?.slice(1, 3))).toEqual([
       ['error', 'violation%3A violation'],
@@ -18,7 +18,7 @@ describe('annotations', () => {
     expect(lines[0]).toContain('stale value')
   })
 
-  test('are ten of a kind at most, the last of which counts the others', () => {
+  test('are limited to ten per kind, and the tenth counts the rest', () => {
     const cases = Array.from({ length: 25 }, (_, nth) => [
       caseOf({ name: `v${nth}`, ...ended.violation }),
       caseOf({ name: `u${nth}`, ...ended.unknown }),
@@ -29,11 +29,11 @@ describe('annotations', () => {
     expect(lines[9]).toBe('::error title=schism::16 more stand in the job summary and in ci.json')
   })
 
-  test('are none where everything passed', () => {
+  test('are empty if every case passed', () => {
     expect(annotations(recordOf([caseOf()]))).toEqual([])
   })
 
-  test('are one command a line within the limits, whatever the systems said', () => {
+  test('stay on one line each and within the limits for any text', () => {
     fc.assert(
       fc.property(anyRecord, (record) => {
         for (const line of annotations(record)) {

@@ -1,16 +1,16 @@
 /**
- * Workflow commands that GitHub shows beside a run: an error for each violation and each failure of the harness, a
- * warning for what has no verdict. GitHub drops all but the first ten of a kind without a word, so the tenth says
- * how many there are more; whatever else a title or a message could be read as is escaped.
+ * GitHub Actions annotations: an error for each violation and each harness failure, and a warning for each case without a
+ * verdict. GitHub silently drops all but the first ten of each kind, so the tenth says how many more there are. Titles and
+ * messages are escaped so that they cannot inject workflow commands.
  */
 import { line } from '../report/text.ts'
 import { describeRepeats, describeSkippedCases, describeVerdict } from './describe.ts'
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
-/** Of one kind in one step; characters of a title and of a message. GitHub cuts messages at 4,096 bytes. */
+/** Maximum annotations per kind and step, and characters per title and message. GitHub truncates messages at 4,096 bytes. */
 export const annotationLimits = { each: 10, title: 200, message: 1000 }
 
-/** One workflow command a line. */
+/** Returns one workflow command per line. */
 export const annotations = (record: CiRecord): readonly string[] => {
   const cases = worstFirst(record.cases)
   const errors = [

@@ -1,17 +1,17 @@
-/** What a person reads at the end of a CI run: the cases that need one, worst first, and the counts last. */
+/** The console report at the end of a CI run: the cases that need attention, worst first, and then the counts. */
 import chalk from 'chalk'
 import { line } from '../report/text.ts'
 import { describeCounts, describeRepeats, describeShard, describeSkippedCases } from './describe.ts'
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
-/** So many cases are told with all that is known of them. */
+/** Maximum number of cases that are printed in full. */
 const DETAILED = 5
-/** So many more have a line each. */
+/** Maximum number of further cases, printed on one line each. */
 const LINES = 100
-/** Characters for all that were not run. */
+/** Maximum length of a list of skipped cases, in characters. */
 const LEFT_OUT = 3000
 
-/** The text, without a newline at its end. Colours follow chalk's level. */
+/** Returns the report without a trailing newline. Colours follow chalk's level. */
 export const ciReport = (record: CiRecord): string => {
   const bad = worstFirst(record.cases).filter(({ result }) => result !== 'passed')
   const detailed = bad.filter(({ detail }) => detail !== undefined).slice(0, DETAILED)

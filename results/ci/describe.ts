@@ -1,8 +1,8 @@
-/** What the reports of a CI run have in common: counts in words, and text cut to what a place can take. */
+/** Text helpers that all CI report formats share. */
 import { counted } from '../report/text.ts'
 import { type CaseRecord, type CiRecord, countsOf } from './record.ts'
 
-/** `1 violation, 2 errors, 40 passed`: what there is none of is left out, but for what passed. */
+/** For example `1 violation, 2 errors, 40 passed`. Zero counts are omitted, except for `passed`. */
 export const describeCounts = (cases: readonly CaseRecord[]): string => {
   const counts = countsOf(cases)
   const parts = [
@@ -15,7 +15,7 @@ export const describeCounts = (cases: readonly CaseRecord[]): string => {
   return parts.filter((part) => part !== '').join(', ')
 }
 
-/** `shard 2 of 3`; empty where there is one. */
+/** For example `shard 2 of 3`; empty if the run is not sharded. */
 export const describeShard = ({ shard }: CiRecord): string =>
   shard === undefined ? '' : `shard ${shard.index} of ${shard.of}`
 
@@ -26,7 +26,7 @@ export const describeVerdict = ({
   expected = '',
 }: CaseRecord): readonly string[] => [says, proofFaults, expected].filter((part) => part !== '')
 
-/** What was found when the same schedule was played again; empty where it was not. */
+/** Says how often the violation reproduced when the schedule was rerun; empty if it was not rerun. */
 export const describeRepeats = ({ again, cluster }: CaseRecord): string => {
   if (again === undefined || again.runs === 0) return ''
   const [low, high] = again.interval.map((share) => `${Math.round(100 * share)} %`)
@@ -34,18 +34,18 @@ export const describeRepeats = ({ again, cluster }: CaseRecord): string => {
   return `again in ${again.violations} of ${again.runs} runs of the same schedule${seeds} (95 % interval: ${low} to ${high})`
 }
 
-/** Text of at most so many bytes of UTF-8; says that it was cut. */
+/** Truncates text to at most `bytes` bytes of UTF-8, and marks the cut with an ellipsis if it fits. */
 export const truncateBytes = (text: string, bytes: number): string => {
   const all = Buffer.from(text)
   if (all.length <= bytes) return text
   const mark = Buffer.byteLength('…') > bytes ? '' : '…'
   let end = bytes - Buffer.byteLength(mark)
-  // Never within a character: bytes that go on begin with the bits 10.
+  // Do not split a character: UTF-8 continuation bytes begin with the bits 10.
   while (end > 0 && (all[end]! & 0xc0) === 0x80) end--
   return all.subarray(0, end).toString() + mark
 }
 
-/** Cases that were not run, told together by why (there may be thousands), and the budget that would do for all. */
+/** Lists skipped cases grouped by reason, since there may be thousands, with the budget that all cases would need. */
 export const describeSkippedCases = ({ cases, shard, neededMs }: CiRecord): readonly string[] => {
   const names = new Map<string, string[]>()
   for (const { result, says, name } of cases) {
@@ -63,9 +63,9 @@ export const describeSkippedCases = ({ cases, shard, neededMs }: CiRecord): read
   })
 }
 
-/** As `--budget` takes it, rounded up: `50s`, `12m`. */
+/** Formats a duration for `--budget`, rounded up: `50s`, `12m`. */
 const budgetText = (ms: number): string =>
   ms <= 120_000 ? `${Math.ceil(ms / 10_000) * 10}s` : `${Math.ceil(ms / 60_000)}m`
 
-/** So many cases are named one by one. */
+/** Maximum number of cases that are listed by name for each reason. */
 const NAMED = 20

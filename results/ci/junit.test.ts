@@ -1,4 +1,4 @@
-/** JUnit files: what each result becomes, and that every reader takes them, whatever the tested systems said. */
+/** JUnit files: how each result is reported, and that the XML is valid for any output of the system under test. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
@@ -39,14 +39,14 @@ const suitesOf = (record: CiRecord): readonly Suite[] =>
   parser.parse(junit(record)).testsuites.testsuite
 
 describe('a JUnit file', () => {
-  test('fits the schema, which refuses what does not', async () => {
+  test('passes a schema that rejects broken documents', async () => {
     const document = junit(oneOfEach())
     expect(await errorsOf(document)).toEqual([])
     expect(await errorsOf(document.replace('<failure ', '<defeat '))).not.toEqual([])
     expect(await errorsOf(document.replace('timestamp="2026-11-21T17:05:29"', ''))).not.toEqual([])
   })
 
-  test('has a violation as a failure, what failed around it as an error, and no verdict as skipped', () => {
+  test('reports a violation as a failure, a harness failure as an error, and a case without a verdict as skipped', () => {
     const kinds = suitesOf(oneOfEach()).map(({ '@name': name, testcase }) => [
       name,
       ...['failure', 'error', 'skipped'].filter((kind) => kind in testcase),
@@ -60,7 +60,7 @@ describe('a JUnit file', () => {
     ])
   })
 
-  test('says with each case what it takes to play it again', () => {
+  test('includes the seed, command and environment that reproduce a case', () => {
     const [suite] = suitesOf(recordOf([caseOf(ended.violation)]))
     const properties = Object.fromEntries(
       suite!.properties.property.map((one) => [one['@name'], one['@value']]),
@@ -76,14 +76,14 @@ describe('a JUnit file', () => {
     expect(failure['#text']).toContain('time s  process')
   })
 
-  test('has what is wrong beside the cases as one', () => {
+  test('reports a problem outside the cases as a case with an error', () => {
     const [suite] = suitesOf(
       recordOf([], { problems: [{ code: 'infrastructure', message: 'shard 2 of 3 is missing' }] }),
     )
     expect(suite!.testcase).toHaveProperty('error')
   })
 
-  test('is well-formed and fits the schema whatever the systems said', async () => {
+  test('is well-formed and passes the schema for any text', async () => {
     await fc.assert(
       fc.asyncProperty(anyRecord, async (record) => {
         expect(await errorsOf(junit(record))).toEqual([])
@@ -92,7 +92,7 @@ describe('a JUnit file', () => {
     )
   })
 
-  test('stays below its limit, worst cases first, and says what was left out', () => {
+  test('stays within its size limit, keeps the worst cases, and counts the omitted ones', () => {
     const detail = '<&"\u0001'.repeat(1000)
     const cases = Array.from({ length: 300 }, (_, nth) =>
       caseOf({ name: `${nth}`, ...(nth < 290 ? ended.unknown : ended.violation), detail }),
@@ -105,7 +105,7 @@ describe('a JUnit file', () => {
     expect(document).toContain(`${left} more cases stand in ci.json alone`)
   })
 
-  test('has fewer bytes and objects than GitLab takes', () => {
+  test("stays within GitLab's limits on bytes and objects", () => {
     const facts = Array.from({ length: 20 }, (_, nth) => [`fact ${nth}`, 'x'])
     const one = recordOf([caseOf({ ...ended.violation, environment: Object.fromEntries(facts) })])
     const objects = junit(one).match(/<\w|="/g)!.length

@@ -1,18 +1,18 @@
 /**
- * JUnit XML, as Jenkins, GitLab and Ant read it: a violation is a failure, what failed in the harness or the
- * machine is an error, and what has no verdict was skipped. Each case is a suite of its own, because only
- * suites have properties in all dialects. Texts come from tested systems: characters that XML has not are
- * replaced, and the whole stays below what the smallest reader takes.
+ * JUnit XML for Jenkins, GitLab and Ant. A violation is a failure, a harness or infrastructure failure is an error, and a
+ * case without a verdict is skipped. Each case gets its own suite, because only suites have properties in every dialect.
+ * Text may come from the system under test, so characters that XML forbids are replaced. The document stays within the size
+ * limits of the strictest reader.
  */
 import { XMLBuilder } from 'fast-xml-parser'
 import { line } from '../report/text.ts'
 import { describeRepeats, describeVerdict, truncateBytes } from './describe.ts'
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
-/** GitLab refuses files of 30 MB and documents of 250,000 objects, of which a case has about a hundred. */
+/** GitLab rejects files of 30 MB and documents of 250,000 objects. One case takes about a hundred objects. */
 export const junitLimits = { bytes: 25_000_000, cases: 2000, detail: 16_384 }
 
-/** The document. What does not fit is left out: details first, then the cases that matter least, which is said. */
+/** Builds the document. If it is too large, shortens the details first, then drops the least severe cases and says so. */
 export const junit = (record: CiRecord, { bytes, ...limits } = junitLimits): string => {
   let cases = Math.min(limits.cases, record.cases.length)
   let detail = Math.min(limits.detail, Math.floor(bytes / (cases + 1) / ESCAPED))
@@ -25,11 +25,11 @@ export const junit = (record: CiRecord, { bytes, ...limits } = junitLimits): str
   return document
 }
 
-/** A character may take so many bytes when it is escaped. */
+/** Maximum size of an escaped character, in bytes. */
 const ESCAPED = 6
 const SHORTEST = 256
 
-/** With at most so many cases, and so many bytes of detail each. */
+/** Builds a document with at most `cases` cases and `detail` bytes of detail for each. */
 const documentOf = (record: CiRecord, cases: number, detail: number): string => {
   const told = worstFirst(record.cases).slice(0, cases)
   const left = record.cases.length - told.length
@@ -60,7 +60,7 @@ interface Suite {
   readonly classname: string
   readonly tookMs: number
   readonly properties: Readonly<Record<string, string>>
-  /** What stands in it where it has not passed. */
+  /** The failure, error or skipped element; absent if the case passed. */
   readonly ended?: Ended
 }
 
@@ -121,7 +121,7 @@ const caseOf = (one: CaseRecord, room: number): Suite => {
   }
 }
 
-/** What is wrong beside the cases, as a case that failed: readers of JUnit see cases alone. */
+/** Reports a problem outside the cases as a case with an error, because JUnit readers show only cases. */
 const problemOf = (problem: string): Suite => ({
   name: problem,
   classname: 'schism.ci',
@@ -147,7 +147,7 @@ const endOf = (one: CaseRecord, room: number): Ended | undefined => {
   return { kind, type: outcome, message, text: truncateBytes(whole, room) }
 }
 
-/** What it takes to play it again, and on what it was played. */
+/** The seed, command and environment that are needed to reproduce the case. */
 const propertiesOf = (one: CaseRecord): Readonly<Record<string, string>> => ({
   seed: String(one.seed),
   command: one.command,
@@ -163,10 +163,10 @@ const nameOf = (text: string): string => inLine(text).trim() || 'unnamed'
 
 const inLine = (text: string): string => line(text, TEXT)
 
-/** Characters of what stands in an attribute. */
+/** Maximum length of an attribute value, in characters. */
 const TEXT = 1000
 
-/** Everything but the characters of XML 1.0. */
+/** Matches the characters that XML 1.0 forbids. */
 const FOREIGN = /[^\t\n\r\u{20}-\u{d7ff}\u{e000}-\u{fffd}\u{10000}-\u{10ffff}]/gu
 
 const xmlText = (text: string): string => text.replace(FOREIGN, '\u{fffd}')

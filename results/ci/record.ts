@@ -1,6 +1,6 @@
 /**
- * What `schism ci` leaves for people and programs: `ci.json`, one record a case. Every other report (JUnit, TAP,
- * Markdown, annotations) is made from it, and so are those of several shards put together.
+ * `ci.json`, the output of `schism ci`, with one record per case. All other reports (JUnit, TAP, Markdown, annotations) are
+ * generated from it, including the merged reports of several shards.
  */
 import { z } from 'zod'
 import { readJson } from '../archive/read-json.ts'
@@ -96,7 +96,7 @@ export const ciRecord = z.object({
 })
 export type CiRecord = z.infer<typeof ciRecord>
 
-/** What decides the exit code of a CI run or of a shard. A shard may be empty. */
+/** The conclusions that determine the exit code of a CI run or a shard. An empty shard is not an error. */
 export const listConclusions = (
   record: Pick<CiRecord, 'cases' | 'problems' | 'unfinished' | 'matrix'>,
 ): readonly Conclusion[] => {
@@ -110,7 +110,7 @@ export const listConclusions = (
   ]
 }
 
-/** How many cases there are of each result. */
+/** Counts the cases by result. */
 export const countsOf = (cases: readonly CaseRecord[]): Readonly<Record<CaseResult, number>> => {
   const counts = { passed: 0, violation: 0, error: 0, unknown: 0, 'not-run': 0 }
   for (const { result } of cases) counts[result]++
@@ -119,7 +119,7 @@ export const countsOf = (cases: readonly CaseRecord[]): Readonly<Record<CaseResu
 
 const severity: readonly CaseResult[] = ['violation', 'error', 'unknown', 'not-run', 'passed']
 
-/** Worst first; equals as they were. */
+/** Stable sort by severity, worst first. */
 export const worstFirst = (cases: readonly CaseRecord[]): readonly CaseRecord[] =>
   cases.toSorted((a, b) => severity.indexOf(a.result) - severity.indexOf(b.result))
 

@@ -1,4 +1,4 @@
-/** The Markdown page: what stands first, that it stays below GitHub's limit, and that nothing foreign is markup. */
+/** The Markdown summary: its order, GitHub's size limit, and the escaping of untrusted text. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { summary } from './summary.ts'
@@ -7,7 +7,7 @@ import { anyRecord, anyText, caseOf, ended, oneOfEach, recordOf } from './testin
 const MIB = 1_048_576
 
 describe('the summary', () => {
-  test('has the counts first, then the cases that need somebody, worst first, then the others', () => {
+  test('has the counts first, then the cases that need attention, worst first, then the passed ones', () => {
     const page = summary(oneOfEach())
     expect(page.split('\n')[0]).toBe(
       '## schism: 1 violation, 1 error, 1 unknown, 1 not run, 1 passed',
@@ -26,7 +26,7 @@ describe('the summary', () => {
     expect(page).toContain('again in 2 of 3 runs of the same schedule')
   })
 
-  test('keeps below 1 MiB, whatever it leaves out, and says so', () => {
+  test('is truncated to less than 1 MiB, and says so', () => {
     const cases = Array.from({ length: 20_000 }, (_, nth) =>
       caseOf({ name: `${nth}`, ...(nth === 19_999 ? ended.violation : ended.unknown) }),
     )
@@ -36,7 +36,7 @@ describe('the summary', () => {
     expect(page).toMatch(/does not fit here: see `ci\.json`/)
   })
 
-  test('keeps within what others have left of the limit', () => {
+  test('never exceeds a given byte limit', () => {
     fc.assert(
       fc.property(anyRecord, fc.nat(5000), (record, bytes) => {
         expect(Buffer.byteLength(summary(record, bytes))).toBeLessThanOrEqual(bytes)
@@ -45,7 +45,7 @@ describe('the summary', () => {
     )
   })
 
-  test('has foreign text in entities: no markup, no mention, no link', () => {
+  test('escapes untrusted text, so it cannot form markup, mentions or links', () => {
     fc.assert(
       fc.property(anyText, (text) => {
         const page = summary(recordOf([caseOf({ ...ended.unknown, name: text, says: text })]))
@@ -58,13 +58,13 @@ describe('the summary', () => {
     )
   })
 
-  test('fences what it quotes with more backticks than there are in it', () => {
+  test('fences a report with more backticks than the report contains', () => {
     const detail = '````\n<b>not bold</b>\n```'
     const page = summary(recordOf([caseOf({ ...ended.violation, detail })]))
     expect(page).toContain(`\`\`\`\`\`text\n${detail}\n\`\`\`\`\``)
   })
 
-  test('tells the cases that were not run together', () => {
+  test('groups the cases that were not run', () => {
     const cases = Array.from({ length: 5000 }, (_, nth) =>
       caseOf({ name: `case ${nth}`, ...ended['not-run'] }),
     )

@@ -1,7 +1,7 @@
 /**
- * The Markdown page on a CI run: what came of it in one line, then the cases that need a person, worst first, and a
- * table of the rest. It becomes GitHub's job summary, which is thrown away whole when it is larger than 1 MiB. Every
- * foreign text is written in entities: a value of a tested system can be neither markup nor a mention of somebody.
+ * The Markdown summary of a CI run: a headline with the counts, the cases that need attention (worst first), and a table of
+ * the passed cases. It becomes GitHub's job summary, which GitHub discards entirely if it exceeds 1 MiB. Untrusted text is
+ * escaped, so a value from the system under test cannot inject markup or @-mention a user.
  */
 import { counted, line } from '../report/text.ts'
 import {
@@ -14,10 +14,10 @@ import {
 } from './describe.ts'
 import { type CaseRecord, type CiRecord, worstFirst } from './record.ts'
 
-/** Bytes. GitHub takes 1,048,576 from all that a step writes. */
+/** GitHub accepts 1,048,576 bytes in total from one step. */
 export const SUMMARY_BYTES = 1_000_000
 
-/** The page in at most so many bytes. */
+/** Renders the summary in at most `bytes` bytes. */
 export const summary = (record: CiRecord, bytes = SUMMARY_BYTES): string => {
   const head = [`## ${titleOf(record)}`, '', factsOf(record), ...problemsOf(record), ''].join('\n')
   const cases = worstFirst(record.cases)
@@ -34,10 +34,10 @@ export const summary = (record: CiRecord, bytes = SUMMARY_BYTES): string => {
   return fitted(truncateBytes(head, bytes), blocks, bytes)
 }
 
-/** So many cases are told with all that was printed of them. */
+/** Maximum number of cases that include their text report. */
 const DETAILED = 20
 const DETAIL_BYTES = 16_384
-/** Characters for all that were not run. */
+/** Maximum length of a list of skipped cases, in characters. */
 const LEFT_OUT = 3000
 
 const fitted = (head: string, blocks: readonly string[], bytes: number): string => {
@@ -77,7 +77,7 @@ const words: Readonly<Record<CaseRecord['result'], string>> = {
   passed: '✅ passed',
 }
 
-/** A case that needs a person. */
+/** Renders a case that did not pass. */
 const blockOf = (one: CaseRecord, isDetailed: boolean): string => {
   const { result, name, command, run, retried, detail } = one
   const again = describeRepeats(one)
@@ -101,16 +101,16 @@ const TABLE = '\n| passed | seed | took | what was found |\n| --- | --- | --- | 
 const rowOf = ({ name, seed, tookMs, says, expected }: CaseRecord): string =>
   `| ${safe(name)} | ${seed} | ${minutes(tookMs)} | ${safe(expected ?? says)} |\n`
 
-/** Foreign text as text: every character that Markdown or HTML could read otherwise is an entity. */
+/** Escapes untrusted text: every character that is special in Markdown or HTML becomes an entity. */
 const safe = (text: string, max?: number): string =>
   line(text, max).replaceAll(SPECIAL, (character) => `&#${character.codePointAt(0)};`)
 
-/** Marks, and what is one only at the beginning, in `www.` or before a word (`:smile:`). */
+/** Markup characters. Some are special only at the start of a line, in `www.` or before a word (`:smile:`). */
 const SPECIAL = /[&<>"`*_{}[\]#+!|~@/\\$^=]|:(?=\S)|^-|(?<=www)\.|(?<=^\d+)[.)]/gi
 
 const code = (text: string): string => `<code>${safe(text)}</code>`
 
-/** Several lines as they are, fenced by more backticks than any of them has. */
+/** A code block whose fence is longer than any run of backticks in the text. */
 const block = (text: string): string => {
   const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([run]) => run.length))
   const fence = '`'.repeat(longest + 1)

@@ -1,4 +1,4 @@
-/** The TAP stream: a plan, one point a case, and no directive but its own. */
+/** The TAP stream: a plan, one test point per case, and no injected directives. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
@@ -6,7 +6,7 @@ import { tap } from './tap.ts'
 import { anyRecord, oneOfEach, recordOf } from './testing/sample.ts'
 
 describe('TAP', () => {
-  test('has a point a case, with a skip for what has no verdict and a block for what failed', () => {
+  test('has one point per case, with a skip if there is no verdict and a YAML block for a failure', () => {
     const rows = tap(oneOfEach()).trimEnd().split('\n')
     expect(rows.slice(0, 2)).toEqual(['TAP version 14', '1..5'])
     expect(rows.filter((row) => /^(not )?ok/.test(row))).toEqual([
@@ -20,13 +20,13 @@ describe('TAP', () => {
     expect(parse(block!)).toMatchObject({ severity: 'fail', seed: 4 })
   })
 
-  test('has what is wrong beside the cases as a point that failed', () => {
+  test('reports a problem outside the cases as a failed point', () => {
     expect(
       tap(recordOf([], { problems: [{ code: 'infrastructure', message: 'shard 2 is missing' }] })),
     ).toMatch(/^not ok 1 - shard 2/m)
   })
 
-  test('has as many points as its plan says, whatever the systems said', () => {
+  test('has as many points as its plan says, and no injected directives, for any text', () => {
     fc.assert(
       fc.property(anyRecord, (record) => {
         const rows = tap(record).trimEnd().split('\n')

@@ -1,11 +1,10 @@
-/** The cases as a TAP 14 stream, for runners that read nothing else. What has no verdict is a skip. */
+/** Renders the cases as a TAP 14 stream, for runners that read no other format. A case without a verdict is a skip. */
 import { stringify } from 'yaml'
 import type { Reason } from '../outcome.ts'
 import { line } from '../report/text.ts'
 import { describeRepeats } from './describe.ts'
 import type { CaseRecord, CiRecord } from './record.ts'
 
-/** The whole stream. */
 export const tap = ({ cases, problems }: CiRecord): string => {
   const points = [...problems.map(problemOf), ...cases.map(pointOf)]
   const lines = points.flatMap(({ ok, name, skip, more }, at) => [
@@ -41,7 +40,7 @@ const pointOf = (one: CaseRecord): Point => {
 
 const problemOf = ({ message }: Reason): Point => ({ ok: false, name: message })
 
-/** What stands behind a `#` would be read as a directive. */
+/** TAP reads the text after an unescaped `#` as a directive. */
 const escaped = (text: string): string => line(text).replaceAll(/[\\#]/g, '\\$&')
 
 /** A block of YAML, indented by two. */

@@ -29,7 +29,7 @@ describe('a history without invocations', () => {
     ])
   })
 
-  test('has a process for each operation where none is named', () => {
+  test('gives each operation its own process if the file names none', () => {
     const missingProcesses = lines.map((line) => line.replace(/:process \d, /, ''))
     expect(
       told(missingProcesses)
@@ -38,7 +38,7 @@ describe('a history without invocations', () => {
     ).toEqual(['0 invoke', '1 invoke', '2 invoke', '0 ok txn'])
   })
 
-  test('is read in JSON lines as well', () => {
+  test('can also be read from JSON lines', () => {
     const { history } = readHistoryFrom('{"type":"ok","process":0,"f":"read","value":3}\n', 'h')
     expect([...history]).toMatchObject([{ type: 'invoke' }, { type: 'ok', value: 3 }])
   })
@@ -48,7 +48,7 @@ describe('a history without processes', () => {
   const line = (type: string, f: string, value: unknown): string =>
     `{:type :${type}, :f :${f}, :value ${value}}`
 
-  test('pairs what can be paired for certain', () => {
+  test('pairs completions with invocations when the match is unambiguous', () => {
     expect(
       told([
         line('invoke', 'write', 1),
@@ -70,7 +70,7 @@ describe('a history without processes', () => {
     ])
   })
 
-  test('is refused where it is not certain', () => {
+  test('is rejected if a completion matches several invocations', () => {
     const read = line('invoke', 'read', 'nil')
     expect(() => told([read, read, line('ok', 'read', 2)])).toThrow(
       'h.edn:3: no field "process": expected one, for it may complete any of several operations read',
@@ -78,13 +78,13 @@ describe('a history without processes', () => {
   })
 })
 
-describe('sorted by time', () => {
+describe('sorting by time', () => {
   const line = (process: number, type: string, time: number | string): string =>
     `{:process ${process}, :type :${type}, :f :read, :value nil, :time ${time}}`
   const order = (lines: readonly string[]) =>
     [...read(lines, { sortByTime: true }).history].map(({ process, type }) => `${process} ${type}`)
 
-  test('the logs of several clients are one history', () => {
+  test('merges the logs of several clients into one history', () => {
     const lines = [
       line(0, 'invoke', 10),
       line(0, 'ok', 30),
@@ -95,7 +95,7 @@ describe('sorted by time', () => {
     expect(read(lines, { sortByTime: true }).notes).toEqual([])
   })
 
-  test('what happened at one time overlaps, and each process keeps its order', () => {
+  test("makes operations overlap at equal times, and keeps each process's order", () => {
     const lines = [
       ...[line(0, 'invoke', 1), line(0, 'ok', 5), line(0, 'invoke', 5), line(0, 'ok', 9)],
       ...[line(1, 'invoke', 5), line(1, 'ok', 5)],
@@ -103,7 +103,7 @@ describe('sorted by time', () => {
     expect(order(lines)).toEqual(['0 invoke', '1 invoke', '0 ok', '1 ok', '0 invoke', '0 ok'])
   })
 
-  test('nanoseconds since 1970 are times', () => {
+  test('accepts nanoseconds since 1970', () => {
     const lines = [
       line(1, 'invoke', '1766080000000002000'),
       line(0, 'invoke', '1766080000000001000'),
@@ -111,7 +111,7 @@ describe('sorted by time', () => {
     expect(order(lines)).toEqual(['0 invoke', '1 invoke'])
   })
 
-  test('an event without a time is refused', () => {
+  test('rejects an event without a time', () => {
     expect(() => order([line(0, 'invoke', 1), line(0, 'ok', 'nil')])).toThrow(
       'h.edn:2: no field "time": expected one to sort by',
     )

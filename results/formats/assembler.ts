@@ -1,11 +1,12 @@
 /**
- * Between a file and a history: what events may leave out, and in which order they count. The order is that of the lines, or
- * that of the times where somebody asks for it. Where processes or invocations are missing, no more is claimed than the
- * file tells: each operation is a client of its own, or begins right behind the one before it of its process.
+ * Turns the events of a file into a history: orders them and fills in what the file omits. Events are ordered by line, or by
+ * time with `--sort-by-time`. Missing data is filled in conservatively, so that it adds no ordering constraints: an
+ * operation without a process gets its own, and an operation without an invocation begins right after its process's previous
+ * operation.
  *
- * `jepsen.independent` makes every value a pair [key value]. A history is taken for one of many keys only when the value of
- * every client's event is such a pair (that of a compare-and-set [key [from to]]) and one of them shows that it is no plain
- * value: an invocation that asks for the value of a key, [key nil], a compare-and-set, or an insert into one of two tables.
+ * `jepsen.independent` wraps every value in a pair [key value]. A history is split into independent keys only if every
+ * client event has such a pair ([key [from to]] for a compare-and-set) and at least one of them cannot be a plain value: an
+ * invocation [key nil], a compare-and-set, or an insert into one of two tables.
  */
 import {
   type EventInput,
@@ -31,23 +32,23 @@ export class HistoryAssembler implements Sink {
   private readonly unknownFields = new Set<string>()
   private index = -1
   private time = -1
-  /** Whether an event had a time; without any, places stand for times. */
+  /** Whether any event had a time. If none has, positions serve as times. */
   private timed = false
   private backwards: number | undefined
-  /** Whether every client's value has been a pair so far, and whether one showed that it is no plain one. */
+  /** `pairs`: every client value so far is a pair. `shown`: at least one of them can only be [key value]. */
   private pairs = true
   private shown = false
-  /** Whether one of them has no key, unless somebody says that all have. */
+  /** Whether a pair began with null. That rules out independent keys, unless the user asks for them. */
   private plain = false
-  /** Events that wait for the end of the file. */
+  /** Events buffered until the end of the file; undefined while events are streamed. */
   private kept: HeldEvent[] | undefined
-  /** Whether a client has invoked anything yet. */
+  /** Whether a client event has been seen yet. */
   private begun = false
   private readonly missingProcesses = new MissingProcesses()
   private named = false
   private hasRealTime = true
 
-  /** @param jepsen whether clocks may run backwards and keys be a part of the values */
+  /** @param jepsen whether times may run backwards and values may be [key value] pairs */
   constructor(
     private readonly name: string,
     private readonly options: ReadOptions,
@@ -57,7 +58,7 @@ export class HistoryAssembler implements Sink {
   }
 
   add(event: RawEvent, line: number): void {
-    // The first completion without any invocation: perhaps the file has none at all.
+    // If the first client event is a completion, the file may have no invocations at all.
     if (!this.begun && event.process !== 'nemesis') {
       this.begun = true
       if (event.type !== 'invoke') this.kept ??= []
@@ -81,7 +82,7 @@ export class HistoryAssembler implements Sink {
     this.kept = undefined
   }
 
-  /** The history, behind the last event. @throws FormatError for keys that were asked for and are not there */
+  /** Builds the history; call it after the last event. @throws FormatError if independent keys were requested but are absent */
   end(): { readonly history: History; readonly notes: readonly string[] } {
     const { name, options, kept } = this
     if (kept !== undefined && options.isGrowing === true)
@@ -135,7 +136,14 @@ export class HistoryAssembler implements Sink {
     }
   }
 
-  /** By time. Of events at one time invocations come first, as far as each process keeps its order: what may have overlapped did. */
+  /**
+   * Sorts events by time. Ties are broken so that operations that may have overlapped do overlap: invocations come first, as
+   * far as each process's own order allows.
+   *
+   * Among events with the same time, each gets the smallest turn after its process's previous event: even for an invocation,
+   * odd for a completion. If process 0 has `ok, invoke` (turns 1, 2) and process 1 has `invoke, ok` (turns 0, 1), the order
+   * is 1 invoke, 0 ok, 1 ok, 0 invoke. O(n log n) for n events.
+   */
   private sorted(kept: readonly HeldEvent[]): readonly HeldEvent[] {
     for (const { event, line } of kept)
       if (event.time === undefined)
@@ -164,7 +172,7 @@ export class HistoryAssembler implements Sink {
       this.time = event.time ?? this.time
       return
     }
-    // A clock that ran backwards is held, and what has no index or time is placed behind the event before it.
+    // Clamp times that run backwards. An event without an index or time goes right after the previous event.
     const { index = this.index + 1, time = this.timed ? this.time : this.time + 1 } = event
     if (time < this.time) this.backwards ??= line
     this.timed ||= event.time !== undefined
@@ -200,9 +208,9 @@ export class HistoryAssembler implements Sink {
     const inner = isPair(value) ? value[1] : undefined
     const isList = Array.isArray(inner) && inner.length >= 2
     if (key !== undefined || !isPair(value) || (f === 'cas' && !isList)) this.pairs = false
-    // Null is a key only where somebody says so: a pair that asks for both its parts is one value.
+    // Null counts as a key only on request: [nil nil] is usually a read of one value with two parts.
     else if (value[0] === null) this.plain = true
-    // A compare-and-set of two lists has no key, or one that is a list: others must tell.
+    // A compare-and-set of two lists is ambiguous (no key, or a list as the key), so other events must decide.
     else if (f === 'cas') this.shown ||= !Array.isArray(value[0])
     else if (type === 'invoke' && (inner === null || isRow(f, inner))) this.shown = true
   }
@@ -212,12 +220,12 @@ export class HistoryAssembler implements Sink {
 const isRow = (f: string, value: unknown): boolean =>
   f === 'insert' && isPair(value) && (value[0] === null) !== (value[1] === null)
 
-/** Processes for operations that name none: one for each, for nobody tells which of them one client did. */
+/** Gives each operation without a process ID its own, because its client is unknown. */
 class MissingProcesses {
   private readonly open: (RawEvent & { readonly process: number })[] = []
   private next = 0
 
-  /** The process of an event; undefined where it may complete one operation as well as another. */
+  /** The process of an event; undefined if a completion matches its open invocations ambiguously. */
   process(event: RawEvent): number | undefined {
     if (event.type === 'invoke') {
       this.open.push({ ...event, process: this.next })
@@ -228,7 +236,7 @@ class MissingProcesses {
       alike.length < 2
         ? alike
         : alike.filter(({ value }) => primitive(value) === primitive(event.value))
-    // A completion without an invocation is for the history to refuse.
+    // The history builder will reject this completion, which has no invocation.
     if (alike.length === 0) return this.next
     if (one === undefined || others.length > 0) return undefined
     this.open.splice(this.open.indexOf(one), 1)
@@ -236,7 +244,10 @@ class MissingProcesses {
   }
 }
 
-/** Drops the times. Interleaves the processes if the file lists them one after another; any other order is the better guess. */
+/**
+ * Drops the times. If the file lists one process after another, interleaves them; otherwise the file's order is the better
+ * guess.
+ */
 const guessOrder = (events: readonly HeldEvent[]): readonly HeldEvent[] => {
   const untimed = events.map(({ event: { time: _, ...event }, line }) => ({ event, line }))
   const sessions: HeldEvent[][][] = []
@@ -256,7 +267,7 @@ const guessOrder = (events: readonly HeldEvent[]): readonly HeldEvent[] => {
   return interleave(sessions).flat()
 }
 
-/** Completions with the invocations that they lack, each as early as its process allows. */
+/** Adds the missing invocation to each completion, as early as its process's order allows. */
 const withInvocations = (completions: readonly HeldEvent[]): readonly HeldEvent[] => {
   const named = completions.flatMap(({ event }) => Number(event.process ?? -1) || 0)
   const free = named.reduce((most, one) => Math.max(most, one), -1) + 1

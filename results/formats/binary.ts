@@ -4,7 +4,7 @@ import { FormatError } from './format-error.ts'
 
 export class BinaryReader {
   private at = 0
-  /** Where the last field began. */
+  /** The offset of the last field read. */
   private field = 0
 
   constructor(
@@ -26,17 +26,17 @@ export class BinaryReader {
     return byte === 1
   }
 
-  /** 64 bits as Rust's bincode writes them. A string where a number would be rounded. */
+  /** A 64-bit integer as Rust's bincode writes it. Returns a string if a number would lose precision. */
   unsignedLittleEndian(what: string): number | string {
     return toExactValue(this.bytes.readBigUInt64LE(this.skip(8, what)))
   }
 
-  /** 64 bits as Java writes them. A string where a number would be rounded. */
+  /** A 64-bit integer as Java writes it. Returns a string if a number would lose precision. */
   signedBigEndian(what: string): number | string {
     return toExactValue(this.bytes.readBigInt64BE(this.skip(8, what)))
   }
 
-  /** Returns the place at which the skipped bytes begin. */
+  /** Returns the offset of the skipped bytes. */
   skip(length: number, what: string): number {
     this.field = this.at
     if (length > this.left) throw this.error(`found the end of the file: expected ${what}`)

@@ -32,12 +32,12 @@ export const cobra: FolderFormat = {
 
 type Long = number | string
 
-/** The transactions that a read names if it saw the initial state, or no row. */
+/** The transaction IDs that a read reports if it saw the initial state, or no row. */
 const INITIAL: readonly Long[] = [0xbebeebee, 0xdeadbeef]
-/** In the logs of VeriStrong, this stands for the ID of every write: only the values tell them apart, and they repeat. */
+/** VeriStrong's logs give every write this ID, so only the values distinguish writes, and values can repeat. */
 const ANY_WRITE = 0xabddefee
 
-/** Gives the same value to a write and to the reads that agree with it in every field. */
+/** Links reads to writes: a read gets a write's value only if their key, transaction, write ID and value all match. */
 class Versions {
   private readonly values = new Map<string, Long>()
   private readonly taken = new Set<string>()

@@ -1,4 +1,4 @@
-/** The examples of `docs/histories.md` are what they say. */
+/** The examples in `docs/histories.md` parse in the format that they claim. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -10,14 +10,14 @@ const examples = [...page.matchAll(/```(edn|json)\n([\s\S]*?)```/g)].map(
   ([, format, text]) => [format!, text!] as const,
 )
 
-test('there are some', () => expect(examples.length).toBeGreaterThanOrEqual(4))
+test('the page has at least four examples', () => expect(examples.length).toBeGreaterThanOrEqual(4))
 
-test.each(examples)('an example in %s is read', (format, text) => {
+test.each(examples)('an example in %s parses in that format', (format, text) => {
   const history = readHistoryFrom(text, 'h')
   expect(history.format.startsWith(format)).toBe(true)
   expect(history.history.length).toBeGreaterThanOrEqual(2)
 })
 
-test('every format is named', () => {
+test('the page lists every format', () => {
   for (const name of formatNames) expect(page).toContain(`| \`${name}\` |`)
 })

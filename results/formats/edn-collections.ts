@@ -1,11 +1,11 @@
 /** The keys of maps and the elements of sets in Clojure's notation. */
 import { canonical } from '../../checkers/core/model.ts'
 
-/** `:_/a` in a map with a namespace has none. */
+/** Qualifies a key of a namespaced map. A key with its own namespace keeps it, and `:_/a` gets none. */
 export const within = (space: string, name: string): string =>
   name.startsWith('_/') ? name.slice(2) : name.includes('/') ? name : space + name
 
-/** The elements of a set in an order that depends on them alone, so that equal sets are equal lists. */
+/** Sorts the elements of a set into a canonical order, so that equal sets become equal arrays. */
 export const sortElements = (elements: unknown[]): unknown[] => {
   if (elements.every((element) => typeof element === 'number'))
     return elements.every((element, place) => place === 0 || elements[place - 1]! < element)

@@ -1,18 +1,18 @@
 /**
- * Numbers as Clojure reads them. Equal numbers give equal values however they are written; one that a double cannot hold
- * becomes text in one form, so that no two numbers are taken for one.
+ * Parses Clojure's number literals. Equal numbers give equal values however they are written. A number that a double cannot
+ * hold becomes a canonical string, so that different numbers never compare equal.
  */
 
 const INTEGER =
   /^([+-]?)(?:0[xX]([\da-fA-F]+)|0([0-7]+)|(\d{1,2})[rR]([\da-zA-Z]+)|(0|[1-9]\d*))N?$/
-/** Digits that are neither octal nor decimal. */
+/** A leading zero with an 8 or 9 after it, such as `08`, is neither octal nor decimal. Tested after `INTEGER` fails. */
 const NEITHER = /^[+-]?0\d+N?$/
 const RATIO = /^([+-]?\d+)\/(\d+)$/
 const DECIMAL = /^([+-]?)0*(\d+?)(?:\.(\d*?)0*)?(?:[eE]([+-]?\d+))?(M?)$/
-/** So many digits a double certainly holds. */
+/** A double always holds this many decimal digits exactly. */
 const EXACT = 15
 
-/** The number that a token is; undefined when it is none. */
+/** Parses a token as a number; undefined if it is not one. */
 export const parseNumber = (token: string): number | string | undefined => {
   const integer = INTEGER.exec(token)
   if (integer !== null) {
@@ -33,7 +33,7 @@ export const parseNumber = (token: string): number | string | undefined => {
   return decimal === null || NEITHER.test(token) ? undefined : parseDecimal(token, decimal)
 }
 
-/** The value of digits; undefined where one is none in the radix. */
+/** Parses digits in a radix; undefined if a digit is out of range. */
 const parseDigits = (digits: string, radix: number): bigint | undefined => {
   let whole = 0n
   for (const one of digits) {
@@ -54,7 +54,7 @@ const reduceRatio = (above: bigint, below: bigint): number | string | undefined 
   return below === divisor ? toExactValue(above / divisor) : `${above / divisor}/${below / divisor}`
 }
 
-/** A double, or a decimal of any length (`M`), which is a double as well where it is short enough. */
+/** Parses a double or a BigDecimal (suffix `M`). A BigDecimal becomes a double if it is short enough, and a string otherwise. */
 const parseDecimal = (token: string, parts: readonly (string | undefined)[]): number | string => {
   const [, sign, whole, fraction = '', exponent, exact] = parts
   const number = Number.parseFloat(token)

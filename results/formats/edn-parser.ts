@@ -1,7 +1,8 @@
 /**
- * Reads Clojure's notation from bytes: all that its printer writes and its reader takes, as plain JSON values. Keywords, characters
- * and patterns become their texts, lists and vectors arrays, sets arrays in one order, maps objects, and what has a tag an object
- * `{"#tag": value}`. One pass and no copy: a million events go through here, nearly all of keywords, short numbers and vectors.
+ * Parses EDN, and the other forms that Clojure prints and reads, from bytes into plain JSON values. Keywords, characters and
+ * regular expressions become strings; lists and vectors become arrays; sets become sorted arrays; maps become objects; a
+ * tagged value becomes `{"#tag": value}`. It makes one pass without copying, because a history can have a million events,
+ * which consist mostly of keywords, short numbers and vectors.
  */
 
 import { fieldNames } from '../../checkers/shared/key-names.ts'
@@ -14,7 +15,7 @@ import type { FormatError } from './format-error.ts'
 import { byte, EXACT, TextCache } from './scan.ts'
 import type { Source } from './source.ts'
 
-/** Thrown where what is there of the file ends within a form. */
+/** Thrown if the buffer ends inside a form. The caller can read more of the file and retry. */
 export const INCOMPLETE = new Error('the form goes on')
 
 /** Deepest nesting of a form. */
@@ -47,27 +48,27 @@ const table = (characters: string): Uint8Array => {
   return table
 }
 const space = table(' \t\n\r\f\v,')
-/** What ends a number or a name; a zero stands behind the last byte. */
+/** Bytes that end a number or a name. Zero is the sentinel after the buffer's last byte. */
 const delimiter = table(' \t\n\r\f\v,"()[]{};^\\\u0000')
 /** A hash also ends a number, but not a name. */
 const numberDelimiter = delimiter.map((ends, one) => (one === HASH ? 1 : ends))
 const digit = table('0123456789')
 
 export class EdnParser {
-  /** Where it reads on. */
+  /** The offset of the next byte to read. */
   at = 0
-  /** Whether lines ended since this was last set. */
+  /** Whether a newline was consumed since `begin`. */
   lines = false
   private bytes: Buffer = Buffer.alloc(1)
   private end = 0
   private depth = 0
   private keyDepth = 0
-  /** Within a tag or an error any word is a value: names of classes and functions. */
+  /** Positive inside a tag or an error, where any word is accepted as a value, such as a class or function name. */
   private lenient = 0
   private readonly names = new TextCache()
   private source!: Source
 
-  /** Begins where a source is, again when more of it is there. */
+  /** Starts parsing at the source's position. Call it again after the source has read more. */
   begin(source: Source): void {
     this.source = source
     this.bytes = source.bytes
@@ -80,8 +81,8 @@ export class EdnParser {
   }
 
   /**
-   * Goes over one thing that may stand before an event or before the whole history.
-   * @returns whether it belongs to the next form: true for a tag, metadata and a quotation mark
+   * Skips one prefix of an event or of the whole history.
+   * @returns whether a form must follow: true for a tag, metadata or a quote
    */
   skipPrefix(): boolean {
     const start = this.at
@@ -95,7 +96,7 @@ export class EdnParser {
     return true
   }
 
-  /** The name of the next field of a map; undefined behind the last one. */
+  /** The name of a map's next field; undefined after the last one. */
   nextField(): string | undefined {
     if (this.nextByte() === CLOSE_MAP) {
       this.at++
@@ -106,7 +107,7 @@ export class EdnParser {
     return name
   }
 
-  /** The name of a key that is no keyword. */
+  /** The field name for a key that is not a keyword. */
   private key(): string {
     if (++this.keyDepth > DEEPEST_KEY)
       throw this.source.error(
@@ -118,12 +119,11 @@ export class EdnParser {
     return name
   }
 
-  /** Goes over a value. */
   skipValue(): void {
     this.lenientValue()
   }
 
-  /** A value in which any word may stand. */
+  /** Parses a value, accepting any word as a symbol. */
   lenientValue(): unknown {
     this.enter()
     this.lenient++
@@ -164,7 +164,7 @@ export class EdnParser {
     return this.word()
   }
 
-  /** Goes to the next byte that begins a form or ends one. */
+  /** Skips white space, comments and discarded forms, and returns the next byte without consuming it. */
   private nextByte(): number {
     const { bytes } = this
     for (;;) {
@@ -177,7 +177,7 @@ export class EdnParser {
     }
   }
 
-  /** Goes over a comment or a discarded form; false if there is none. */
+  /** Skips a comment or a discarded form; returns false if there is none. */
   private skipIgnored(): boolean {
     const first = this.bytes[this.at]
     const second = first === HASH ? this.followingByte() : undefined
@@ -232,7 +232,7 @@ export class EdnParser {
     throw this.unexpected(start, 'every key once')
   }
 
-  /** What begins with a hash. */
+  /** Parses a form that begins with `#`. */
   private dispatched(): unknown {
     const start = this.at
     switch (this.followingByte()) {
@@ -289,7 +289,7 @@ export class EdnParser {
     throw this.unexpected(start, 'a keyword')
   }
 
-  /** What stands until the next delimiter. */
+  /** Reads the text up to the next delimiter. */
   private token(ends = delimiter): string {
     const { bytes, at: from } = this
     let at = from
@@ -350,7 +350,7 @@ export class EdnParser {
       })
   }
 
-  /** The text of a regular expression, in which a backslash stands for itself. */
+  /** Reads the source of a regular expression. Backslashes are kept. */
   private pattern(): string {
     const from = ++this.at
     for (; this.bytes[this.at] !== QUOTE; this.at++) {
@@ -363,7 +363,7 @@ export class EdnParser {
 
   private character(): string {
     const start = this.at
-    // It may be a bracket or a space: what follows the backslash belongs to it.
+    // The byte after the backslash is part of the character, even if it is a bracket or a space.
     this.followingByte()
     this.at += 2
     this.token()
@@ -377,7 +377,7 @@ export class EdnParser {
     throw this.unexpected(start, 'a character')
   }
 
-  /** An error that shows what was read from a place on. */
+  /** An error that quotes the input from `place` to the current position. */
   private unexpected(place: number, expected: string): FormatError {
     const found = excerpt(this.source.text(place, Math.max(this.at, place + 1)))
     return this.source.error(place, `found ${found}: expected ${expected}`)

@@ -4,7 +4,7 @@ export const words = new Map<string, unknown>([
   ['nil', null],
   ['true', true],
   ['false', false],
-  // Before version 1.9 Clojure printed these without a mark.
+  // Before version 1.9, Clojure printed these without the `##` prefix.
   ['NaN', '##NaN'],
   ['Infinity', '##Inf'],
   ['-Infinity', '##-Inf'],

@@ -49,13 +49,13 @@ describe("Jepsen's EDN", () => {
     expect(events(text)).toEqual(expected)
   })
 
-  test('may hold forms that are discarded', () => {
+  test('may contain discarded forms', () => {
     expect(events(`#_ #_ {:a [1 "}"]} {} ${register.join('\n#_{:type :what} #_x\n')}`)).toEqual(
       expected,
     )
   })
 
-  test('makes plain values of all there is', () => {
+  test('converts every kind of form to a plain value', () => {
     const values = {
       ':x': 'x',
       ':a.b/c-d?': 'a.b/c-d?',
@@ -131,7 +131,7 @@ describe("Jepsen's EDN", () => {
     expect(notes).toEqual([])
   })
 
-  test('tells numbers apart that a double cannot', () => {
+  test('distinguishes integers that are equal as doubles', () => {
     const line = (value: string) =>
       `{:type :invoke, :process ${value.at(-1)}, :f :write, :value ${value}}`
     const [one, other] = events(`${line('1478892817846283001')}\n${line('1478892817846283002')}`)
@@ -147,7 +147,7 @@ describe("Jepsen's EDN", () => {
     expect(notes).toEqual(['h.edn:2: field "debug" is not known and was left out'])
   })
 
-  test('holds a clock that runs backwards, and says so', () => {
+  test('clamps times that run backwards, with a note', () => {
     const line = (time: number, process: number) =>
       `{:type :invoke, :process ${process}, :f :read, :value nil, :time ${time}}`
     const { history, notes } = read([line(-3, 0), line(9, 1), line(7, 2), line(12, 3)].join('\n'))
@@ -157,7 +157,7 @@ describe("Jepsen's EDN", () => {
     ])
   })
 
-  test('may break off in its last line, and a note says so', () => {
+  test('drops a truncated last line, with a note', () => {
     const text = `${register.join('\n')}\n`
     for (let cut = 1; cut < register[0]!.length; cut++) {
       const { history, notes } = read(text + register[0]!.slice(0, cut))
@@ -166,7 +166,7 @@ describe("Jepsen's EDN", () => {
     }
   })
 
-  test('is read in pieces that end anywhere', () => {
+  test('is read correctly across chunk boundaries', () => {
     const line = (at: number) =>
       `{:type :${at % 2 === 0 ? 'invoke' : 'ok'}, :f :add, :process ${at >> 1}, :value "${'é'.repeat(300)}${at}"\n}`
     const text = Array.from({ length: 20_000 }, (_, at) => line(at)).join('\n')
@@ -189,7 +189,7 @@ describe('independent keys', () => {
   ].join('\n')
   const note = 'h.edn: every value is [key value]: taken for independent keys (--no-independent)'
 
-  test('are taken out of the values when all values are pairs', () => {
+  test('are extracted from the values when all values are pairs', () => {
     const { history, notes } = read(keyed)
     expect([...history]).toMatchObject([
       { key: 'x', value: 3 },
@@ -202,7 +202,7 @@ describe('independent keys', () => {
     expect(notes).toEqual([note])
   })
 
-  test('are left alone when told so, and taken without a note when told so', () => {
+  test('follow the option independent when it is given, without a note', () => {
     expect(events(keyed, { independent: false })[0]).toMatchObject({ value: ['x', 3] })
     expect(read(keyed, { independent: true }).notes).toEqual([])
     expect(events(keyed, { independent: true })[0]).toMatchObject({ key: 'x', value: 3 })
@@ -215,14 +215,14 @@ describe('independent keys', () => {
     ['writes of pairs, which may be pairs', line(0, 'invoke', 'write', '[1 2]')],
     ['transactions of two operations', line(0, 'invoke', 'txn', '[[:r 1 nil] [:w 2 3]]')],
     ['a key of its own', '{:type :invoke, :process 0, :f :read, :key 1, :value [2 nil]}'],
-  ])('are not seen in %s', (_, text) => {
+  ])('are not inferred from %s', (_, text) => {
     const { history, notes } = read(text)
     expect(notes).toEqual([])
     expect(history.event(0).value).not.toBeNull()
     expect(Array.isArray(history.event(0).value)).toBe(true)
   })
 
-  test('are refused when asked for and not there', () => {
+  test('cause an error if they are requested but absent', () => {
     expect(() => read(register.join('\n'), { independent: true })).toThrow(
       'h.edn: not every value is [key value]: expected an independent history',
     )
@@ -231,13 +231,13 @@ describe('independent keys', () => {
     )
   })
 
-  test('are told by their tag', () => {
+  test('are recognised by the tuple tag', () => {
     const text = '{:type :invoke, :process 0, :f :read, :value #jepsen.independent/tuple [4 nil]}'
     expect(events(text)[0]).toMatchObject({ key: 4, value: null })
   })
 })
 
-describe('refused with file, line and column is', () => {
+describe('the EDN reader rejects, with the location,', () => {
   const whole = '{:type :invoke, :process 0, :f :read, :value nil}'
   test.each([
     [
@@ -317,7 +317,7 @@ describe('refused with file, line and column is', () => {
 })
 
 describe('any value', () => {
-  /** Ways to write a JSON value, each with what it is read as. */
+  /** Pairs of an EDN text and the value that it must parse to. */
   const written = fc.letrec<{ value: readonly [text: string, value: unknown] }>((tie) => {
     const name = fc.stringMatching(/^[a-zA-Z][\w.*+!?<>=-]{0,6}$/)
     const word = name.chain((text) =>
@@ -373,7 +373,7 @@ describe('any value', () => {
     Number.isInteger(one) ? one.toExponential() : String(one)
 
   test(
-    'is read however it is written',
+    'parses to the same value in every notation',
     () => {
       fc.assert(
         fc.property(written, ([text, value]) => {
@@ -388,7 +388,7 @@ describe('any value', () => {
     patience,
   )
 
-  test('in a set has its place by itself alone', () => {
+  test('has a position in a set that does not depend on the written order', () => {
     fc.assert(
       fc.property(fc.array(written, { maxLength: 6 }), fc.gen(), (elements, draw) => {
         const set = (all: typeof elements): unknown =>

@@ -1,6 +1,6 @@
 /**
- * Jepsen's EDN: `history.edn` with a map an event, one after another, or all of them in one vector or
- * list; comments, discarded forms and records (`#jepsen.history.Op{…}`) anywhere.
+ * Reads Jepsen's `history.edn`: one map per event, either at the top level or all in one vector or list. Comments, discarded
+ * forms and records (`#jepsen.history.Op{…}`) may appear anywhere.
  */
 import { EdnParser, INCOMPLETE } from './edn-parser.ts'
 import type { Format, RawEvent, Sink } from './format.ts'
@@ -20,7 +20,7 @@ export const edn: Format = {
 
 const NEWLINE = 10
 const SEMICOLON = byte(';')
-/** What begins a discarded form, a tag, metadata or a quotation. */
+/** The first bytes of a discarded form, a tag, metadata or a quote. */
 const prefixes = new Set([byte('#'), byte('^'), byte("'")])
 const OPEN_MAP = byte('{')
 const brackets = new Map([
@@ -30,11 +30,11 @@ const brackets = new Map([
 
 class Reader {
   private readonly parser = new EdnParser()
-  /** Whether events stand alone, or within a vector or list, and where there. */
+  /** `bare`: events are at the top level. Otherwise the position relative to the enclosing vector or list. */
   private state: 'before' | 'bare' | 'within' | 'behind' = 'before'
-  /** What closes the vector or list. */
+  /** The closing bracket of the enclosing vector or list. */
   private close: number | undefined
-  /** Whether a tag, metadata or a quotation mark waits for its form. */
+  /** Whether a tag, metadata or a quote has been read, and its form has not. */
   private isPrefixed = false
 
   constructor(
@@ -69,7 +69,7 @@ class Reader {
     return source.error(source.at, `found ${source.excerptAt(source.at)}: expected ${expected}`)
   }
 
-  /** Goes to the next byte that is neither white space nor a comment; undefined at the end of the file. */
+  /** Skips white space and comments, and returns the next byte; undefined at the end of the file. */
   private next(): number | undefined {
     const { source } = this
     for (;;) {
@@ -95,7 +95,7 @@ class Reader {
     }
   }
 
-  /** Reads one piece, again if it needs more of the file; false when the file breaks off in it. */
+  /** Runs `piece`, and retries it with more input if the buffer ends. Returns false if the file is truncated inside it. */
   private parse(piece: (this: Reader) => void): boolean {
     const { source, parser } = this
     for (;;)
@@ -141,7 +141,7 @@ class Reader {
     sink.add(event, line)
   }
 
-  /** At the end of the file within a form: the last line of a history may be cut off. */
+  /** Handles a file that ends inside a form. A truncated last line is dropped with a note; anything else is an error. */
   private broken(): boolean {
     const { source, sink } = this
     const newline = source.bytes.indexOf(NEWLINE, source.at)

@@ -122,7 +122,7 @@ const toEvents = (operations: readonly Operation[]): TimedEvent[] => {
         { type, process, f, time: to, ...outcome },
       ]
     })
-  // Operations that meet at one moment may have overlapped.
+  // Operations that touch at one timestamp may have overlapped, so invocations sort first.
   const turn = ({ type }: TimedEvent): number => (type === 'invoke' ? 0 : 1)
   return events.sort((a, b) => a.time - b.time || turn(a) - turn(b))
 }

@@ -10,13 +10,13 @@ export interface FolderFormat {
   readonly summary: string
   /** Whether a folder with these entries is in this format. */
   recognises(names: readonly string[]): boolean
-  /** Whether a file that begins like this belongs to such a folder. One client alone would give false alarms. */
+  /** Whether a file with this beginning belongs to such a folder. Checking one client's file alone would give false positives. */
   recognisesFile(head: string): boolean
-  /** @throws FormatError with the place */
+  /** @throws FormatError with the location */
   read(folder: string, sink: Sink): void
 }
 
-/** A received folder must not lead to other files, so links and devices are refused. @throws StoreError */
+/** The folder may be untrusted, so symbolic links and devices are rejected. @throws StoreError */
 export const readWholeFile = (path: string): Buffer =>
   attempt(path, 'cannot be read', () => {
     const file = openRegular(path)

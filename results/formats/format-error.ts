@@ -1,6 +1,6 @@
-/** The error of everything that reads a history. */
+/** The error that all history readers throw. */
 
-/** A file that is no history: one line that names the place, what was found and what was expected. */
+/** A malformed history. The message is one line: the location, what was found and what was expected. */
 export class FormatError extends Error {
   override readonly name = 'FormatError'
 }

@@ -1,6 +1,6 @@
 /**
- * What a format of histories is: it reads a source of bytes and gives events to a sink, each with the
- * line on which it begins. Errors are one line: file, place, what was found and what was expected.
+ * The interface of a history format. A format reads bytes from a source and passes each event to a sink, with its line
+ * number. Errors are one line: the file, the location, what was found and what was expected.
  */
 import type { EventInput, Process } from '../../checkers/core/history/history.ts'
 import type { Source } from './source.ts'
@@ -33,19 +33,19 @@ export const sessionFormats: readonly FormatName[] = [
 
 /** How a history is to be read. */
 export interface ReadOptions {
-  /** The format of the file; recognised from its beginning if absent. */
+  /** The format of the file. If absent, it is detected from the file's beginning. */
   readonly format?: FormatName
   /**
-   * Whether every value is a pair [key value], as `jepsen.independent` writes it (formats of Jepsen);
-   * told by the whole of the history if absent.
+   * Whether every value is a pair [key value], as `jepsen.independent` writes it. Jepsen's formats only. If absent, it is
+   * inferred from the whole history.
    */
   readonly independent?: boolean
   /**
-   * `observe`: a compare-and-set that failed without an error tells that the value was another one, also in the
-   * formats `edn` and `json`, where a failure otherwise only says that the operation did not happen.
+   * With `observe`, a compare-and-set that failed without an error proves that the register held a different value, even in
+   * the formats `edn` and `json`. By default, a failure in those formats only means that the operation had no effect.
    */
   readonly failedCas?: 'observe' | 'drop' | undefined
-  /** Whether the times of the events are their order, and not the lines: for logs of several clients in one file. */
+  /** Whether to order events by time instead of by line, for files that concatenate the logs of several clients. */
   readonly sortByTime?: boolean
   /** Whether the file is still being written: only whole lines count, and the history ends with `GROWING`. */
   readonly isGrowing?: boolean
@@ -57,35 +57,35 @@ export interface Format {
   readonly name: FormatName
   /** One line for help texts. */
   readonly summary: string
-  /** Whether clocks may run backwards and keys be a part of the values, as Jepsen has it. */
+  /** Whether Jepsen's conventions apply: times may run backwards, and values may be [key value] pairs. */
   readonly jepsen: boolean
   /** Whether a file that begins like this is in this format. */
   recognises(head: string): boolean
-  /** Reads the whole source. @throws FormatError with the place */
+  /** Reads the whole source. @throws FormatError with the location */
   read(source: Source, sink: Sink): void
 }
 
-/** An event as a file tells it: whose it is may be missing. */
+/** An event as parsed from a file. Its process may be missing. */
 export type RawEvent = Omit<EventInput, 'process'> & { readonly process: Process | undefined }
 
-/** Where events go. */
+/** Receives the events that a format parses. */
 export interface Sink {
   /**
-   * Takes an event, which may be changed afterwards.
-   * @param line where it begins, from 1
-   * @throws FormatError when it cannot follow the ones before it
+   * Adds an event. The caller may reuse the object afterwards.
+   * @param line the line on which the event begins, from 1
+   * @throws FormatError if the event is inconsistent with the earlier ones
    */
   add(event: RawEvent, line: number): void
-  /** Tells of a field that no reader looks at; once a name is enough. */
+  /** Reports an ignored field. Reporting each name once is enough. */
   unknownField(field: string, line: number): void
-  /** Says something that changes nothing. */
+  /** Records a remark that does not affect the verdict. */
   note(text: string): void
   /** Says that the order of the events of different processes is a guess. */
   forgetRealTime(): void
 }
 
-/** A piece of foreign text for an error message: quoted, short and on one line. */
+/** Quotes untrusted text for an error message, truncated and on one line. */
 export const excerpt = (text: string): string => short(JSON.stringify(text))
 
-/** Text without line ends for an error message, cut off where it is long. */
+/** Truncates single-line text for an error message. */
 export const short = (text: string): string => (text.length <= 60 ? text : `${text.slice(0, 57)}…`)

@@ -1,7 +1,4 @@
-/**
- * Whatever stands in a file, a reader answers with a history or with one line that names the file: never
- * with another error, and soon.
- */
+/** For any input, a reader quickly returns a history or throws a one-line FormatError that names the file. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
@@ -92,7 +89,7 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
   const name = format as FormatName
   const bytes = Buffer.from(text)
 
-  /** Bytes that matter to the notations are drawn more often than others. */
+  /** Bytes with a meaning in the syntax are drawn more often than others. */
   const one = fc.oneof(
     fc.nat(255),
     fc.constantFrom(...Buffer.from('{}[]()"\\;:#_,nt019-. \n\t\r\u0000')),
@@ -131,7 +128,7 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
     }
   }
 
-  test('is read, or refused in one line that names the place', () => {
+  test('is either read or rejected with a one-line error that names the location', () => {
     let refused = 0
     fc.assert(
       fc.property(
@@ -153,7 +150,7 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
     expect(refused).toBeGreaterThan(0)
   })
 
-  test('is read at once when it is large', () => {
+  test('is rejected quickly if it has megabytes of unclosed brackets', () => {
     const many = Buffer.concat([bytes.subarray(0, -4), Buffer.alloc(3 << 20, '[ {'), bytes])
     const begun = performance.now()
     expect(() => readHistoryFrom(many, 'h', { format: name })).toThrow(FormatError)

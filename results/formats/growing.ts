@@ -15,7 +15,7 @@ export const fillWithWholeLines = (file: number): Fill => {
   }
 }
 
-/** The offset behind the last line end; 0 if there is none. */
+/** The offset after the last newline; 0 if there is none. */
 const findLastLineEnd = (file: number): number => {
   const chunk = Buffer.alloc(CHUNK_BYTES)
   for (let end = fstatSync(file).size; end > 0; end -= CHUNK_BYTES) {

@@ -32,14 +32,14 @@ test.each([
     (line: string) =>
       `INFO [2018-07-04 12:34:56,789] jepsen worker 3 - jepsen.util ${line.replaceAll('\t', ' ')}`,
   ],
-])('%s is a history', (_, print) => {
+])('%s is read as a history', (_, print) => {
   const { history, format } = readHistoryFrom(operations.map(print).join('\n'), 'h')
   expect(format).toBe('jepsen-log')
   expect([...history]).toMatchObject(expected)
   expect(history.error(0)).toBeUndefined()
 })
 
-test('a line that begins like an operation and is none is refused', () => {
+test('a malformed line that begins like an operation is rejected', () => {
   expect(() => readHistoryFrom(`${operations[0]}\n0\t:okay\t:cas\n${operations[0]}`, 'h')).toThrow(
     'h:2: found "0\\t:okay\\t:cas": expected PROCESS, :TYPE, :F and VALUE',
   )

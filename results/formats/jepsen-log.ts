@@ -1,7 +1,7 @@
 /**
- * Operations as Jepsen prints them, one a line: PROCESS, TYPE, F, VALUE and perhaps ERROR, with tabs between them. `history.txt`
- * has nothing else; in `jepsen.log`, and in what a run prints, the time and the logger stand before them, and
- * other lines between. Nothing tells the times of the events. Porcupine's logs of etcd are such lines as well.
+ * Reads operations as Jepsen logs them, one per line: PROCESS, TYPE, F, VALUE and optionally ERROR, separated by tabs.
+ * `history.txt` has only such lines. In `jepsen.log` and in console output, they follow a timestamp and a logger name, and
+ * are mixed with other lines. The events get no times. Porcupine's etcd logs have the same format.
  */
 import { EdnParser, INCOMPLETE } from './edn-parser.ts'
 import { excerpt, type RawEvent } from './format.ts'
@@ -10,7 +10,7 @@ import { eventOf } from './jepsen.ts'
 import { lineFormat } from './lines.ts'
 import { Source } from './source.ts'
 
-/** What stands before the value of an operation, and what begins like one and is none. */
+/** `OPERATION` matches a line up to its value. A line that matches only `PROCESS` is a malformed operation. */
 const OPERATION = /^(?:.*?[\s:])?(\d+|:[\w-]+)\s+:(invoke|ok|fail|info)\s+(?::(\S+)|nil)\s+(?=\S)/
 const PROCESS = /^(?:\d+|:nemesis)\t/
 
@@ -35,7 +35,7 @@ const event = (line: string): RawEvent | undefined => {
 /** `nil`, a small integer or a pair of them: most values, and much faster to read than with the parser. */
 const PLAIN_VALUE = /^(?:nil|0|[1-9]\d{0,8}|\[(?:0|[1-9]\d{0,8}) (?:0|[1-9]\d{0,8})\])$/
 
-/** A value and what is printed behind it. An operation that was not ok may have its error in place of the value. */
+/** Parses a value and the error after it. An operation that is not ok may have its error in place of the value. */
 const valueAndError = (
   text: string,
   ok: boolean,

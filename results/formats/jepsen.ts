@@ -1,10 +1,10 @@
-/** Events as Jepsen and its relatives write them, whatever the notation: what may be missing, and what is said in other words than ours. */
+/** Converts events from Jepsen and related tools to ours, in any notation: handles missing fields and their different names. */
 import type { Key, OpType, Process } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
 import { type RawEvent, short } from './format.ts'
 import { FormatError } from './format-error.ts'
 
-/** The fields that are read; what is absent is undefined. */
+/** The fields that readers use. Absent fields are undefined. */
 export interface Fields {
   index?: unknown
   time?: unknown
@@ -26,16 +26,16 @@ export const fields: ReadonlySet<string> = new Set([
   'rebalance-log',
 ])
 
-/** A key and a value that are tagged as a pair. */
+/** The tag of an explicit [key value] pair. */
 const TUPLE = '#jepsen.independent/tuple'
 
-/** The fields of a map as an event. @throws FormatError naming the first field that is wrong */
+/** Converts a parsed map to an event. @throws FormatError naming the first invalid field */
 export const eventOf = (map: Fields): RawEvent => {
   const type = typeOf(map.type)
   const pair = tupleOf(map.value)
   const key = pair?.[0] ?? (isPresent(map.key) ? keyNames.of(map.key) : undefined)
   const { index, node, error = map.exception } = map
-  // Histories of transactions alone, as Elle has them, may leave out that they are.
+  // Elle's histories, which contain only transactions, may omit `:f :txn`.
   const f = map.f ?? (isTransaction(map.value) ? 'txn' : undefined)
   if (typeof f !== 'string' || f === '') throw fieldError('f', f, 'the name of an operation')
   if (isPresent(index) && !whole(index)) throw fieldError('index', index, 'a whole number')
@@ -49,12 +49,12 @@ export const eventOf = (map: Fields): RawEvent => {
   if (isPresent(map.time)) event.time = timeOf(map.time)
   if (key !== undefined) event.key = key
   if (isPresent(node)) event.node = text(node)
-  // An error without a word is one as well: what failed for it was no answer of the system, and is no observation.
+  // `:error nil` is still an error: the system did not answer, so the failure must not count as an observation.
   if (error !== undefined) event.error = text(error ?? 'nil')
   return event
 }
 
-/** The value with what Jepsen's Kafka tests say in fields of their own, in the form that the checker `log` reads. */
+/** Jepsen's Kafka tests record seeks and rebalances in extra fields. Moves them into the value, for the `log` checker. */
 const withLogFields = (map: Fields): unknown => {
   const { value = null, 'rebalance-log': rebalances } = map
   if (!Array.isArray(value)) return value
@@ -84,14 +84,14 @@ const typeOf = (type: unknown): OpType => {
   throw fieldError('type', type, 'invoke, ok, fail or info')
 }
 
-/** Nanoseconds since 1970 are more than a number holds exactly, and come as text. */
+/** Nanoseconds since 1970 exceed 2^53, so they arrive as strings. */
 const timeOf = (time: unknown): number => {
   const number = typeof time === 'string' && /^\d+$/.test(time) ? Number(time) : time
   if (typeof number === 'number' && Number.isFinite(number)) return number
   throw fieldError('time', time, 'nanoseconds')
 }
 
-/** Clients are numbers; what has a name is a nemesis, and no other name may invoke anything. */
+/** Clients are integers. Any named process counts as the nemesis, but names other than `nemesis` may only have `info` events. */
 const processOf = (process: unknown, type: OpType): Process => {
   if (whole(process) && (process as number) < 2 ** 31) return process as number
   if (typeof process === 'string' && (type === 'info' || process === 'nemesis')) return 'nemesis'
@@ -105,15 +105,15 @@ const tupleOf = (value: unknown): readonly [Key, unknown] | undefined => {
   throw new FormatError(`${short(JSON.stringify(value))}: expected a key and a value`)
 }
 
-/** Whether a value is one that `jepsen.independent` makes of a key, which may be anything, and a value: it prints as a plain vector. */
+/** Whether a value could be a `jepsen.independent` tuple, which prints as a plain vector. The key may have any type. */
 export const isPair = (value: unknown): value is readonly [key: unknown, value: unknown] =>
   Array.isArray(value) && value.length === 2
 
-/** The name of the key and the value of such a pair. */
+/** Splits such a pair into the key's canonical name and the value. */
 export const pairOf = (value: unknown): readonly [Key, unknown] | undefined =>
   isPair(value) ? [keyNames.of(value[0]), value[1]] : undefined
 
-/** A field that is missing or wrong. */
+/** The error for a missing or invalid field. */
 export const fieldError = (field: string, found: unknown, expected: string): FormatError =>
   new FormatError(
     found === undefined || found === null

@@ -46,7 +46,7 @@ describe("elle-cli's JSON", () => {
     expect(read(text, { independent: false }).history.event(1).value).toEqual(['x', 3])
   })
 
-  test('is read in pieces that end anywhere', () => {
+  test('is read correctly across chunk boundaries', () => {
     const many = Array.from({ length: 20_000 }, (_, at) => ({
       type: at % 2 === 0 ? 'invoke' : 'ok',
       process: at >> 1,
@@ -159,11 +159,11 @@ describe('JSON lines', () => {
   }
 
   test(
-    'are read by the scanner as by JSON.parse, mutated ones as well',
+    'give the same result with the fast scanner as with JSON.parse, even when mutated',
     () => {
       fc.assert(
         fc.property(mutated, (text) => {
-          // The scanner knows no white space.
+          // White space makes the scanner give up, which forces the slow path.
           expect(outcome(`${text}\n`)).toEqual(outcome(`${text.replace('{', '{ ')}\n`))
         }),
         { numRuns: runs, seed: 20261121 },
@@ -185,7 +185,7 @@ describe('JSON lines', () => {
     expect(outcome(line(wrong))).toBe('refused')
   })
 
-  test('are refused where a number was rounded', () => {
+  test('are rejected if a number would be rounded', () => {
     const text = '{"type":"invoke","process":0,"f":"write","value":[9007199254740993]}\n'
     expect(() => read(text)).toThrow('h.json:1: the number 9007199254740993 is beyond 2^53')
     expect(read(text.replace('3]', '2]')).history.event(0).value).toEqual([2 ** 53])
@@ -196,7 +196,7 @@ describe('JSON lines', () => {
     ['1536169571283493000.0000000001', false],
     ['72057594037927940.0', true],
     ['1.7976931348623157e308', true],
-  ])('%s is refused where it would be rounded', (number, held) => {
+  ])('with the number %s are rejected only if it would be rounded', (number, held) => {
     const text = `[{"type": "invoke", "process": 0, "f": "write", "value": ${number}}]`
     if (held) expect(read(text).history.event(0).value).toBe(Number(number))
     else expect(() => read(text)).toThrow(`the number ${number} is beyond 2^53`)

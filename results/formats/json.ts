@@ -1,6 +1,6 @@
 /**
- * Histories as elle-cli takes them: one JSON array with an object an event, the names those of Jepsen.
- * The objects are cut out of the array one by one, so that a file need not fit into a string.
+ * Reads elle-cli's format: one JSON array with an object per event, using Jepsen's field names. The objects are parsed one
+ * at a time, so the file need not fit into a string.
  */
 
 import type { Format, RawEvent, Sink } from './format.ts'
@@ -45,7 +45,7 @@ const readArray = (source: Source, sink: Sink): void => {
   if (next(source) !== undefined) throw unexpected(source, 'the end of the file')
 }
 
-/** The next byte that is no white space; undefined at the end of the file. */
+/** Skips white space and returns the next byte; undefined at the end of the file. */
 const next = (source: Source): number | undefined => {
   for (;;) {
     const one = source.bytes[source.at]!
@@ -64,7 +64,7 @@ const expect = (source: Source, one: number, expected: string): void => {
 const unexpected = (source: Source, expected: string): FormatError =>
   source.error(source.at, `found ${source.excerptAt(source.at)}: expected ${expected}`)
 
-/** Behind the object that begins where the source is. */
+/** The offset after the object that begins at the source's position. */
 const objectEnd = (source: Source): number => {
   for (;;) {
     const end = bracketsEnd(source.bytes, source.at, source.end)
@@ -77,7 +77,7 @@ const objectEnd = (source: Source): number => {
   }
 }
 
-/** Behind the bracket that closes the one at a place; 0 where it is not there yet. */
+/** The offset after the bracket that closes the one at `from`; 0 if the buffer ends first. */
 const bracketsEnd = (bytes: Buffer, from: number, end: number): number => {
   let depth = 0
   for (let at = from; at < end; at++)
@@ -96,7 +96,7 @@ const bracketsEnd = (bytes: Buffer, from: number, end: number): number => {
   return 0
 }
 
-/** The quotation mark that ends the string at a place, or a place behind the end. */
+/** The offset of the quote that closes the string at `from`; at least `end` if the buffer ends first. */
 const stringEnd = (bytes: Buffer, from: number, end: number): number => {
   let at = from + 1
   while (at < end && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1

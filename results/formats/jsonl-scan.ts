@@ -1,7 +1,6 @@
 /**
- * The fast way through JSON lines: reads the object of one line, its fields in any order, straight from
- * the bytes, and gives up on whatever is not as schism writes it: white space, escapes, objects, numbers
- * with a point. `JSON.parse` then reads the line.
+ * The fast path for JSON lines: parses one line's object straight from the bytes, with its fields in any order. It gives up
+ * on white space, escapes, nested objects and fractions; the caller then falls back to `JSON.parse`.
  */
 import type { OpType } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
@@ -26,12 +25,12 @@ const isType = (type: unknown): type is OpType =>
   type === 'invoke' || type === 'ok' || type === 'fail' || type === 'info'
 
 export class JsonScan extends EventDraft {
-  /** Behind the last object and its line end. */
+  /** The read position. After a successful scan, it is just past the line's newline. */
   at = 0
   private readonly names = new TextCache()
   private valued = false
 
-  /** Reads the line that begins at a place. @returns whether it is an event, and all of it was known */
+  /** Scans the line at `from`. @returns whether it is a complete event that the fast path fully understood */
   scan(bytes: Buffer, from: number): boolean {
     this.clear()
     this.valued = false
@@ -47,7 +46,7 @@ export class JsonScan extends EventDraft {
     return this.event !== undefined
   }
 
-  /** Reads the value of a field that is not there yet. */
+  /** Reads a field's value. Returns false for an unknown or duplicate field, or an unexpected value. */
   private field(name: string, bytes: Buffer): boolean {
     switch (name) {
       case 'index':
@@ -94,7 +93,7 @@ export class JsonScan extends EventDraft {
     return false
   }
 
-  /** Any value; UNKNOWN where it is none that is certain. */
+  /** Reads any value; UNKNOWN if the fast path cannot handle it. */
   private any(bytes: Buffer, depth: number): unknown {
     const first = bytes[this.at]
     if (first === QUOTE) return this.string(bytes) ?? UNKNOWN
@@ -132,7 +131,7 @@ export class JsonScan extends EventDraft {
     return this.names.of(bytes, from, at)
   }
 
-  /** A whole number that is certainly exact; what must not follow one is found by whoever reads on. */
+  /** Reads an integer that is short enough to be exact. The caller rejects a fraction or an exponent after it. */
   private whole(bytes: Buffer): number | undefined {
     const negative = bytes[this.at] === MINUS
     const from = negative ? this.at + 1 : this.at

@@ -1,6 +1,6 @@
 /**
- * Our own format: one event a line as JSON, with `type`, `process` and `f`, and where they apply
- * `index`, `time`, `key`, `value`, `node` and `error`. A field that we do not know is left alone.
+ * schism's own format: one JSON event per line, with `type`, `process` and `f`, and optionally `index`, `time`, `key`,
+ * `value`, `node` and `error`. Unknown fields are ignored with a note.
  */
 
 import { excerpt, type Format, type RawEvent, type Sink } from './format.ts'
@@ -28,7 +28,7 @@ export const jsonl: Format = {
   },
 }
 
-/** One line by way of `JSON.parse`. */
+/** The slow path: parses one line with `JSON.parse`. */
 const slow = (line: string, source: Source, sink: Sink): RawEvent | undefined => {
   if (line.trim() === '') return undefined
   let parsed: unknown

@@ -1,4 +1,4 @@
-/** Keys of maps and of histories may be any values: whether two are the same is compared with what was written. */
+/** Keys of maps and of histories may be any values. Two parsed keys must be equal exactly when the written ones are. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
@@ -10,7 +10,7 @@ import { readHistoryFrom } from './read.ts'
 
 const runs = { seed: 20261222, numRuns: Number(process.env.SCHISM_RUNS ?? 1000) }
 
-/** A value of EDN with one text for all that are equal, and the ways to write it. */
+/** An EDN value: its canonical text, and several ways to write it. */
 interface Written {
   readonly text: string
   readonly ways: readonly string[]
@@ -62,7 +62,7 @@ const value = fc.letrec<{ value: Written }>((tie) => ({
   ),
 })).value
 
-/** Writes and reads of keys, one after another. */
+/** A sequential history of writes and reads on independent keys. */
 const historyOf = (...steps: readonly (readonly [f: string, key: string, value: number])[]) =>
   readHistoryFrom(
     steps
@@ -105,7 +105,7 @@ describe('two values', () => {
     )
   })
 
-  test('are keys of two registers exactly when they differ', () => {
+  test('name different registers exactly when they differ', () => {
     fc.assert(
       fc.property(two, ([one, other, first, second]) => {
         const [a, b] = [one.ways.at(ways[first]!)!, other.ways.at(ways[second]!)!]
@@ -124,7 +124,7 @@ describe('keys that are maps, lists or booleans', () => {
     ['[1 2]', '[2 1]', '[1 2]'],
     ['#{1 2}', '#{1 3}', '#{2 1}'],
     ['true', 'false', 'true'],
-  ])('%s', (one, other, again) => {
+  ])('%s and a different key name separate registers', (one, other, again) => {
     const text = [
       ...['invoke', 'ok'].map(
         (type) => `{:type :${type}, :f :write, :value [${one} 1], :process 0}`,
@@ -141,7 +141,7 @@ describe('keys that are maps, lists or booleans', () => {
     expect(notes).toEqual([expect.stringContaining('taken for independent keys')])
   })
 
-  test('in JSON lines', () => {
+  test('are compared by value in JSON lines, and differ from strings that look alike', () => {
     const line = (process: number, key: unknown) =>
       JSON.stringify({ type: 'invoke', process, f: 'read', key, value: null })
     const keys = [{ a: 1, b: 2 }, { b: 2, a: 1 }, [1], '[1]', '1', 1, true, 'true', 'x']
@@ -150,14 +150,14 @@ describe('keys that are maps, lists or booleans', () => {
   })
 })
 
-test('pairs of which both parts are asked for are values', () => {
+test('a read of [nil nil] is a plain value, not a key and a value', () => {
   const line = (type: string, held: string) =>
     `{:type :${type}, :f :read, :process 0, :value ${held}}`
   const text = `${line('invoke', '[nil nil]')}\n${line('ok', '[1 9]')}`
   expect(readHistoryFrom(text, 'h.edn').history.keys).toEqual([])
 })
 
-test('rows that are inserted into one of two tables have a key', () => {
+test('an insert of [key [nil id]] reveals an independent key, and one of a full pair does not', () => {
   const line = (held: string) => `{:type :invoke, :f :insert, :process 0, :value ${held}}`
   const { history } = readHistoryFrom(line('[5 [nil 1]]'), 'h.edn')
   expect(history.event(0)).toMatchObject({ key: 5, value: [null, 1] })

@@ -1,11 +1,11 @@
-/** Histories that other tools ship with their verdicts, word for word, judged as these tools judge them. */
+/** Histories copied verbatim from other tools must get the same verdicts as in those tools. */
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { configure } from '../../checkers/models/cas-register.ts'
 import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
 import { readHistoryFrom } from './read.ts'
 
-/** As Knossos and elle-cli judge: what failed did not happen, and tells nothing. */
+/** Checks as Knossos and elle-cli do: a failed operation had no effect and observed nothing. */
 const judge = (text: string, initial: unknown = null) => {
   const { history, format } = readHistoryFrom(text, 'h')
   expect(format).toBe('edn')
@@ -91,8 +91,8 @@ test("elle-cli's histories/elle/cas-fail.edn is not linearizable", () => {
   expect(judge(text.replaceAll('[nil 2]', '[1 2]'))).toBe(true)
 })
 
-test('a failure is an observation only where the reader is told so, and it has no error', () => {
-  // Knossos' data/cas-register/bad/rethink-fail-smaller.edn has errors without a word where a server was lost.
+test('a failed compare-and-set is an observation only with failedCas: observe, and only if it has no error', () => {
+  // Knossos' data/cas-register/bad/rethink-fail-smaller.edn has `:error nil` where a server was lost.
   const text = `{:type :invoke, :f :write, :value 1, :process 0}
 {:type :ok, :f :write, :value 1, :process 0}
 {:type :invoke, :f :cas, :value [1 2], :process 0}

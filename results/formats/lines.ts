@@ -1,7 +1,6 @@
 /**
- * Formats with one event a line. The last line of a history may be cut off: whoever wrote it was killed.
- * When it has no line end and cannot be read it is left out, and a note says so. Anywhere else a broken
- * line is an error.
+ * Formats with one event per line. The last line may be truncated if the writer was killed, so an unreadable last line
+ * without a newline is dropped with a note. Any other malformed line is an error.
  */
 import type { Format, RawEvent, Sink } from './format.ts'
 import { FormatError } from './format-error.ts'
@@ -9,21 +8,21 @@ import type { Source } from './source.ts'
 
 export interface LineFormat extends Omit<Format, 'read'> {
   /**
-   * The event of one line, or undefined when the line is none.
-   * @throws FormatError with what was found and what was expected, without the place
+   * Parses one line; undefined if the line is not an event.
+   * @throws FormatError with what was found and what was expected; the caller adds the location
    */
   event(line: string): RawEvent | undefined
 }
 
-/** The format whose lines are read one by one. */
+/** Builds a format from a parser for single lines. */
 export const lineFormat = ({ event, ...format }: LineFormat): Format => ({
   ...format,
   read: (source, sink) => readLines(source, sink, event),
 })
 
 /**
- * Reads line by line.
- * @param fast goes over as many lines as it can at the source's place, if given, before each other one
+ * Reads a source line by line.
+ * @param fast an optional fast path that consumes as many lines as it can; `event` parses the lines that it leaves
  */
 export const readLines = (
   source: Source,

@@ -1,4 +1,4 @@
-/** Porcupine's recorded histories, judged as Porcupine judges them. */
+/** Porcupine's recorded histories must get the same verdicts as in Porcupine. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -18,7 +18,7 @@ const verdicts = readFileSync(join(folder, 'verdicts-etcd.tsv'), 'utf8')
   .slice(1)
   .map((row) => row.split('\t'))
 
-/** The verdict on the operations of a proof alone. */
+/** Rechecks only the operations of the proof. */
 const again = (history: History, verdict: Verdict, check: ReturnType<typeof linearizable>) => {
   if (verdict.valid !== false) throw new Error('there is no proof')
   return check(only(history, verdict.anomalies[0].ops), unlimited).valid
@@ -28,7 +28,7 @@ describe('a Jepsen run against etcd', () => {
   const check = linearizable(casRegister)
   const dropping = linearizable(configure({ failedCas: 'drop' }))
 
-  test('is among 60 of them', () => expect(verdicts.length).toBe(60))
+  test('is one of 60 with a recorded verdict', () => expect(verdicts.length).toBe(60))
 
   test('is found sequential without trying all subsets of its timed-out operations', () => {
     const { history } = readHistory(join(folder, 'jepsen-etcd', 'etcd_000.log'))

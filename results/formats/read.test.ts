@@ -27,7 +27,7 @@ describe('a history in JSON lines', () => {
     )
   })
 
-  test('takes its places as indexes and times where it has none', () => {
+  test('uses positions for missing indexes and times', () => {
     const { history } = read(line({}), line({ type: 'ok' }))
     expect([...history].map(({ index, time }) => [index, time])).toEqual([
       [0, 0],
@@ -35,12 +35,12 @@ describe('a history in JSON lines', () => {
     ])
   })
 
-  test('may end without a line end', () => {
+  test('may end without a newline', () => {
     expect(read(...whole).history.length).toBe(5)
     expect(read(...whole).notes).toEqual([])
   })
 
-  test('may break off in its last line, and a note says so', () => {
+  test('drops a truncated last line, with a note', () => {
     const text = `${whole.join('\n')}\n`
     for (let cut = 1; cut < line({}).length; cut++) {
       const { history, notes } = readHistoryFrom(text + line({}).slice(0, cut), 'h.jsonl')
@@ -49,16 +49,16 @@ describe('a history in JSON lines', () => {
     }
   })
 
-  test('may hold blank lines and line ends of Windows', () => {
+  test('may contain blank lines and Windows line endings', () => {
     expect(read(`${whole[0]}\r`, '', `${whole[1]}\r`, '').history.length).toBe(2)
   })
 
-  test('may hold a field that we do not know, and a note says so once', () => {
+  test('may contain an unknown field, which is noted once', () => {
     const { notes } = read(line({ clock: 5 }), line({ type: 'ok', clock: 6 }), '')
     expect(notes).toEqual(['h.jsonl:1: field "clock" is not known and was left out'])
   })
 
-  test('is read from a file of many pieces', () => {
+  test('is read from a file that spans several chunks', () => {
     const folder = mkdtempSync(join(tmpdir(), 'schism-formats-'))
     try {
       const path = join(folder, 'history.jsonl')
@@ -78,7 +78,7 @@ describe('a history in JSON lines', () => {
   })
 })
 
-describe('refused with file and line is', () => {
+describe('the JSON lines reader rejects, with the location,', () => {
   const ok = [line({}), line({ type: 'ok' })]
   const cases: Record<string, { lines: readonly string[]; says: string }> = {
     'a completion without an invocation': {
@@ -156,7 +156,7 @@ describe('refused with file and line is', () => {
       }
     })
 
-  test('whatever else is not a history: mutated bytes never cause anything but a FormatError', () => {
+  test('any other malformed input: mutated bytes only ever cause a FormatError', () => {
     const text = Buffer.from(
       [line({ key: 1 }), line({ type: 'ok', key: 1, value: [1, 'a'] }), line({ time: 7 })].join(
         '\n',
@@ -196,14 +196,14 @@ describe("Porcupine's formats", () => {
     '{:process 1, :type :invoke, :f :get, :key "0", :value nil}',
   ]
 
-  test('are recognised from what they hold', () => {
+  test('are recognised from their content', () => {
     expect(recognise(etcd.join('\n'))).toBe('porcupine-etcd')
     expect(recognise(kv.join('\n'))).toBe('porcupine-kv')
     expect(recognise(line({}))).toBe('jsonl')
     expect(recognise('index,time,type')).toBeUndefined()
   })
 
-  test('keep a refusal apart from an error', () => {
+  test('distinguish a failed compare-and-set from an error', () => {
     const { history } = read(...etcd)
     expect([...history]).toMatchObject([
       { process: 0, f: 'cas', value: [1, 4] },
@@ -221,7 +221,7 @@ describe("Porcupine's formats", () => {
     ])
   })
 
-  test('refuse a broken line with its place', () => {
+  test('reject a malformed line with its location', () => {
     expect(() => read(kv[0]!, '{:process 1, :type', kv[1]!)).toThrow(
       /^h\.jsonl:2:1: "\{:process 1, :type.*" is never closed: expected an event/,
     )
@@ -230,7 +230,7 @@ describe("Porcupine's formats", () => {
     )
   })
 
-  test('are not taken for another one that was asked for', () => {
+  test('are rejected if another format was requested', () => {
     const text = kv.join('\n')
     expect(() => readHistoryFrom(`${text}\n`, 'h', { format: 'jsonl' })).toThrow(/^h:1: found/)
   })

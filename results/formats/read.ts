@@ -1,7 +1,6 @@
 /**
- * Reads a history from a file in any of the formats, recognised from its beginning. Works through the
- * file in pieces, so that its size is bounded by the history and not by the text, and names file and line
- * in every error.
+ * Reads a history in any supported format, which is detected from the file's beginning. Most formats are read in chunks, so
+ * memory use depends on the history and not on the size of its text. Every error names the file and the location.
  */
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { join } from 'node:path'
@@ -43,11 +42,11 @@ const folderFormats: readonly FolderFormat[] = [cobra, etcdReport]
 /** dbcop puts each history into a folder of its own. */
 const DBCOP_FILE = 'history.bincode'
 
-/** The format of a text that begins like this, or undefined. */
+/** Detects the format from the beginning of a file; undefined if no format matches. */
 export const recognise = (head: string): FormatName | undefined =>
   formats.find((format) => format.recognises(head))?.name
 
-/** Reads a history. @throws FormatError; errors of the file system as they come */
+/** Reads a history. @throws FormatError; file system errors are passed through */
 export const readHistory = (path: string, options: ReadOptions = {}) =>
   readAndClose(openSync(path, 'r'), path, options)
 
@@ -87,11 +86,11 @@ const readAndClose = (file: number, path: string, options: ReadOptions) => {
   }
 }
 
-/** Reads a history from standard input, once: what was read is gone. @throws FormatError */
+/** Reads a history from standard input, which can be consumed only once. @throws FormatError */
 export const readStandardInput = (options: ReadOptions = {}) =>
   readFrom(fillFromStandardInput, 'standard input', options)
 
-/** A pipe that is empty for now, and that its other end has set not to wait, answers with an error. */
+/** Reading an empty pipe fails with EAGAIN if another process has made it non-blocking, so wait and retry. */
 const fillFromStandardInput: Fill = (buffer, from, most) => {
   for (;;)
     try {
@@ -105,7 +104,7 @@ const fillFromStandardInput: Fill = (buffer, from, most) => {
 const STANDARD_INPUT = 0
 const PAUSE_MS = 10
 
-/** Reads a history from bytes. `name` stands in errors for the file. @throws FormatError */
+/** Reads a history from bytes. Errors use `name` as the file name. @throws FormatError */
 export const readHistoryFrom = (
   bytes: Uint8Array | string,
   name: string,
@@ -121,7 +120,7 @@ export const readHistoryFrom = (
   return readFrom(fill, name, options)
 }
 
-/** How much of a file is looked at to recognise its format. */
+/** Maximum number of bytes that format detection examines. */
 const HEAD = 1 << 20
 
 const readFrom = (fill: Fill, name: string, options: ReadOptions) => {
@@ -130,7 +129,7 @@ const readFrom = (fill: Fill, name: string, options: ReadOptions) => {
   const isEmpty = head.trim() === ''
   if (isEmpty && !options.isGrowing)
     throw new FormatError(`${name}: the file is empty: expected a history, one event a line`)
-  // A file without a line yet fits this format with every option.
+  // A growing file may still be empty. Read it as EDN, which accepts every option.
   const format = isEmpty ? edn : formatOf(head, name, options.format)
   if (options.isGrowing && format === json)
     throw new FormatError(
@@ -142,7 +141,7 @@ const readFrom = (fill: Fill, name: string, options: ReadOptions) => {
     )
   const assembler = new HistoryAssembler(name, options, format.jepsen)
   format.read(source, assembler)
-  // The notes are things to know that change nothing, such as a truncated last line.
+  // Notes are remarks that do not affect the verdict, such as a truncated last line.
   const { history, notes } = assembler.end()
   if (history.length > 0) return { history, notes, format: format.name }
   throw new FormatError(

@@ -1,4 +1,4 @@
-/** Transactions recorded from real databases keep and break the isolation levels that they did when they were recorded. */
+/** Transactions recorded from real databases still satisfy and violate the same isolation levels as when they were recorded. */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -10,11 +10,11 @@ import { readHistory } from './read.ts'
 
 const folder = join(import.meta.dirname, '../../corpus/histories/recorded/transactions')
 
-/** The strongest of these levels that a history keeps, the weakest that it breaks, and an anomaly that shows it. */
+/** The strongest level that a history satisfies, the weakest that it violates, and an anomaly that proves the violation. */
 interface Place {
   readonly keeps: string
   readonly breaks?: readonly [level: string, anomaly: string]
-  /** Of its data type; lists if absent. */
+  /** The checker for the history's data type; list-append by default. */
   readonly at?: (level: string) => Checker
 }
 const places: Readonly<Record<string, Place>> = {
@@ -47,19 +47,22 @@ const places: Readonly<Record<string, Place>> = {
   'galera.jsonl': { keeps: 'read-committed', breaks: ['snapshot-isolation', 'lost-update'] },
 }
 
-test('every recorded history has its place', () => {
+test('every recorded history has expected isolation levels', () => {
   const recorded = readdirSync(folder).filter((name) => name.endsWith('.jsonl'))
   expect(recorded.toSorted()).toEqual(Object.keys(places).toSorted())
 })
 
-test.each(Object.entries(places))('%s', (name, { keeps, breaks, at = listAppend }) => {
-  const { history } = readHistory(join(folder, name))
-  expect(at(keeps)(history, unlimited).valid).toBe(true)
-  if (breaks === undefined) return
-  const [level, type] = breaks
-  const verdict = at(level)(history, unlimited)
-  const anomalies = verdict.valid === false ? verdict.anomalies : []
-  const shown = anomalies.find((anomaly) => anomaly.type === type)
-  expect(shown, `${type} among ${anomalies.map((anomaly) => anomaly.type)}`).toBeDefined()
-  expect(at(level)(only(history, shown!.ops), unlimited).valid).toBe(false)
-})
+test.each(Object.entries(places))(
+  '%s satisfies and violates the expected isolation levels',
+  (name, { keeps, breaks, at = listAppend }) => {
+    const { history } = readHistory(join(folder, name))
+    expect(at(keeps)(history, unlimited).valid).toBe(true)
+    if (breaks === undefined) return
+    const [level, type] = breaks
+    const verdict = at(level)(history, unlimited)
+    const anomalies = verdict.valid === false ? verdict.anomalies : []
+    const shown = anomalies.find((anomaly) => anomaly.type === type)
+    expect(shown, `${type} among ${anomalies.map((anomaly) => anomaly.type)}`).toBeDefined()
+    expect(at(level)(only(history, shown!.ops), unlimited).valid).toBe(false)
+  },
+)

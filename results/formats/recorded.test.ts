@@ -1,4 +1,4 @@
-/** Histories recorded from real systems keep and break what they did when they were recorded. */
+/** Histories recorded from real systems still satisfy and violate the same consistency levels as when they were recorded. */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -15,17 +15,20 @@ const places: Readonly<Record<string, readonly [strongest: string, weakestBroken
   'redis-replica-reads.jsonl': ['none', 'consistent-prefix, monotonic-reads, read-your-writes'],
 }
 
-test('every recorded history has its place', () => {
+test('every recorded history has expected consistency levels', () => {
   const recorded = readdirSync(folder).filter((name) => name.endsWith('.jsonl'))
   expect(recorded.toSorted()).toEqual(Object.keys(places).toSorted())
 })
 
-test.each(Object.entries(places))('%s', (name, [strongest, weakestBroken]) => {
-  const { history } = readHistory(join(folder, name))
-  const verdict = spectrum.check(history, unlimited)
-  expect(verdict.stats).toEqual({ strongest, weakestBroken })
-  for (const { summary, ops } of verdict.valid === false ? verdict.anomalies : []) {
-    const level = levels.find(({ name }) => summary.startsWith(`not ${name}: `))!
-    expect(level.plugin.check(only(history, ops), unlimited).valid).toBe(false)
-  }
-})
+test.each(Object.entries(places))(
+  '%s satisfies and violates the expected consistency levels',
+  (name, [strongest, weakestBroken]) => {
+    const { history } = readHistory(join(folder, name))
+    const verdict = spectrum.check(history, unlimited)
+    expect(verdict.stats).toEqual({ strongest, weakestBroken })
+    for (const { summary, ops } of verdict.valid === false ? verdict.anomalies : []) {
+      const level = levels.find(({ name }) => summary.startsWith(`not ${name}: `))!
+      expect(level.plugin.check(only(history, ops), unlimited).valid).toBe(false)
+    }
+  },
+)

@@ -1,6 +1,6 @@
 /**
- * What JSON allows and checkers cannot take. Beyond 2^53 two different numbers may be read as equal, and a verdict on
- * them would be wrong. Deep nesting overflows the stack.
+ * Rejects valid JSON that checkers cannot handle. Beyond 2^53, two different numbers may parse as equal, which would give a
+ * wrong verdict. Deep nesting overflows the stack.
  */
 import { makeConvertible } from './convertible.ts'
 import { short } from './format.ts'
@@ -11,9 +11,9 @@ import type { Fields } from './jepsen.ts'
 const DEEPEST = 256
 
 /**
- * The values themselves. O(their size).
- * @param text the JSON that they were read from
- * @throws FormatError when a number was rounded, or a value is nested too deeply
+ * Returns `values` after checking that parsing rounded none of their numbers. O(their size).
+ * @param text the JSON that they were parsed from
+ * @throws FormatError if a number was rounded, or a value is nested too deeply
  */
 export const refuseRoundedNumbers = <T>(values: T, text: string): T => {
   if (inspect(values, 0))
@@ -51,7 +51,7 @@ export const refuseDeepFields = (map: Fields): void => {
   )
 }
 
-/** Digits that may be more than a number holds, and those behind the point. */
+/** Matches numbers with 16 or more integer digits, and captures the integer part and the fraction. */
 const LARGE = /(?<![\d.])(\d{16,})(?:\.(\d+))?(?![\d.eE])/g
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g
 

@@ -1,11 +1,10 @@
 /**
- * What the scanners of regular events share: the event that they fill, names that they have seen before
- * and the bytes that they look for. A scanner reads what it knows for certain and gives up on everything
- * else, which a slower reader then takes; so it never decides that something is wrong.
+ * Shared parts of the fast byte scanners: a reusable event, a string cache and byte helpers. A scanner parses only the input
+ * that it is sure about and leaves the rest to a slower reader, so it never reports an error itself.
  */
 import type { EventInput, Key, OpType, Process } from '../../checkers/core/history/history.ts'
 
-/** An event that is filled field by field, and again for the next one. */
+/** A mutable event that is filled field by field and reused for the next one. */
 export class EventDraft {
   index: number | undefined
   time: number | undefined
@@ -29,32 +28,32 @@ export class EventDraft {
     this.error = undefined
   }
 
-  /** The event, or undefined when what every event has is not there. */
+  /** The event, or undefined if a required field is missing. */
   get event(): EventInput | undefined {
     const whole = this.type !== undefined && this.process !== undefined && this.f !== undefined
     return whole ? (this as unknown as EventInput) : undefined
   }
 }
 
-/** What a scanner answers where it gives up. */
+/** Returned by a scanner that gives up. */
 export const UNKNOWN: unique symbol = Symbol('unknown')
 
 /** Deepest nesting of a value that scanners follow. */
 export const DEEPEST = 16
 
-/** Digits of a whole number that is certainly exact. */
+/** An integer with at most this many digits is always exact as a double. */
 export const EXACT = 15
 
 export const byte = (character: string): number => character.charCodeAt(0)
 
-/** Whether bytes stand at a place. */
+/** Whether `word` occurs in `bytes` at offset `at`. */
 export const matchesAt = (bytes: Buffer, at: number, word: Uint8Array): boolean => {
   for (let place = 0; place < word.length; place++)
     if (bytes[at + place] !== word[place]) return false
   return true
 }
 
-/** Short texts of which a history has few different ones: each is made once. */
+/** A direct-mapped cache of short strings. A history repeats a few names many times, so this saves decoding them again. */
 export class TextCache {
   private readonly bytes: (Uint8Array | undefined)[] = new Array<undefined>(SLOTS)
   private readonly texts: string[] = new Array<string>(SLOTS).fill('')

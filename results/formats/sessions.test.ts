@@ -100,7 +100,7 @@ test("in dbcop's text, 0 is the initial state unless it is written", () =>
     ],
   ]))
 
-test('a binary file that is cut off anywhere, or goes on, is refused', () => {
+test('a binary file that is truncated anywhere, or has trailing bytes, is rejected', () => {
   const read = (bytes: Buffer) => () => readHistoryFrom(bytes, 'h', { format: 'dbcop' })
   for (let end = 0; end < bincode.length; end++)
     expect(read(bincode.subarray(0, end))).toThrow(FormatError)
@@ -113,7 +113,7 @@ test.each([
   ['[x:=1] x==1', 'h:1: found "[x:=1] x==1"'],
   ['[[{"events": [{"Scan": 1}], "committed": true}]]', 'h: data[0][0].events[0]: found {"Scan":1}'],
   ['[[{"events": []}]]', 'h: data[0][0].committed: found nothing'],
-])('%j is refused with its place', (bad, message) =>
+])('%j is rejected with the location of the error', (bad, message) =>
   expect(() => readHistoryFrom(bad, 'h')).toThrow(message),
 )
 
@@ -126,7 +126,7 @@ const log = (...fields: readonly (string | number | bigint)[]): Buffer =>
     ),
   )
 
-test("a read in Cobra's logs returns the write that it agrees with in every field", () => {
+test("a read in Cobra's logs is linked to a write only if all their fields match", () => {
   const [key, initial] = [-(2n ** 62n) - 1n, 0xbebeebee]
   const folder = folderOf({
     'T2.log': log(
@@ -175,7 +175,7 @@ test("one of Cobra's logs alone is refused, and so is a broken one", () => {
   expect(() => readHistoryFolder(folder)).toThrow('T0.log: byte 9: found "X": expected R, W or C')
 })
 
-test('without real time, only processes that follow each other in the file are interleaved', () => {
+test('without real time, processes are interleaved only if the file lists them one after another', () => {
   const order = (processes: readonly number[]) => {
     const events = processes.flatMap((process, nth) =>
       ['invoke', 'ok'].map((type) =>

@@ -1,7 +1,7 @@
 /**
- * Histories without real time: they tell what each session did and in which order, and nothing about the order of
- * different sessions. A history is one list all the same, so the sessions are interleaved in proportion to their lengths.
- * Sessions usually ran side by side, so this is close to the true order, and a good first guess for a search.
+ * Histories without real time record the order within each session, but no order between sessions. A history is still a
+ * single list, so the sessions are interleaved in proportion to their lengths. Sessions usually ran concurrently, so this is
+ * close to the true order and a good first guess for a search.
  */
 import type { Key } from '../../checkers/core/history/history.ts'
 import type { Sink } from './format.ts'
@@ -18,7 +18,10 @@ export interface Transaction {
 /** The transactions of each process. */
 export type Sessions = ReadonlyMap<number, readonly Transaction[]>
 
-/** Merges lists so that all advance at the same relative speed. Each keeps its order. */
+/**
+ * Merges lists so that all advance at the same relative speed, by sorting the items by their relative position in their
+ * list. For example, [a, b, c, d] and [X, Y] give a, X, b, c, Y, d. O(n log n) for n items.
+ */
 export const interleave = <T>(lists: readonly (readonly T[])[]): T[] =>
   lists
     .flatMap((list) => list.map((item, nth) => ({ item, share: (nth + 0.5) / list.length })))
@@ -41,6 +44,6 @@ export const addSessions = (sessions: Sessions, sink: Sink): void => {
 /** These events are well-formed, so no error names their line. */
 const NO_LINE = 0
 
-/** dbcop and PolySI begin every key with 0, and schism with null. */
+/** A key's initial value is 0 in dbcop and PolySI, and null in schism. */
 export const zeroAsNull = (value: number | string): number | string | null =>
   value === 0 ? null : value

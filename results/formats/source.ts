@@ -1,32 +1,32 @@
 /**
- * A file as bytes, read in pieces: what is not consumed yet, and on which line it begins. A zero byte
- * always stands behind the last one, so that scanners need not look for the end.
+ * A buffer over a file that is read in chunks. It holds the unconsumed bytes and tracks the line number. A zero sentinel
+ * always follows the last byte, so scanners need no bounds checks.
  */
 import { FormatError } from './format-error.ts'
 
-/** Reads into the buffer from a place on; how many bytes, 0 at the end. */
+/** Reads up to `most` bytes into the buffer at `from`. Returns the number of bytes read, or 0 at the end of the file. */
 export type Fill = (buffer: Buffer, from: number, most: number) => number
 
-/** Most files are small; the others are read in larger pieces. */
+/** Most files are small, so the first chunk is too. Larger files are read in larger chunks. */
 const FIRST = 64 << 10
 const PIECE = 4 << 20
-/** No event needs more; a file whose first bracket is never closed must not fill the memory. */
+/** Maximum buffer size. No event is this large, and an unclosed bracket must not exhaust the memory. */
 const LONGEST = 256 << 20
 
 export class Source {
-  /** `at` … `end` are to be read. */
+  /** The bytes from `at` to `end` are not consumed yet. */
   bytes: Buffer
   at = 0
   end = 0
   /** The line of `at`, from 1. */
   line = 1
-  /** Where that line begins; negative when its beginning is gone. */
+  /** The offset at which that line begins; negative if its beginning has left the buffer. */
   private lineStart = 0
   private filled = false
 
   /**
-   * @param name stands in errors for the file
-   * @param size how many bytes are read at first, and one more
+   * @param name the file name for error messages
+   * @param size the initial buffer size, including one byte for the sentinel
    */
   constructor(
     readonly name: string,
@@ -38,7 +38,7 @@ export class Source {
     if (this.bytes[0] === 0xef && this.bytes[1] === 0xbb && this.bytes[2] === 0xbf) this.at = 3
   }
 
-  /** Reads more behind what is there; false at the end of the file. Places before `at` are gone then. */
+  /** Reads another chunk; returns false at the end of the file. Discards the consumed bytes, which invalidates saved offsets. */
   readMore(): boolean {
     if (this.at > 0) {
       this.bytes.copyWithin(0, this.at, this.end)
@@ -46,7 +46,7 @@ export class Source {
       this.lineStart -= this.at
       this.at = 0
     }
-    // A file that has filled the first piece is a long one.
+    // A file that filled the first chunk is probably large.
     if (this.end + 1 >= this.bytes.length || (this.filled && this.bytes.length < PIECE)) this.grow()
     const most = this.bytes.length - this.end - 1
     const length = this.fill(this.bytes, this.end, most)
@@ -56,13 +56,13 @@ export class Source {
     return length > 0
   }
 
-  /** All that is not consumed yet, for formats that cannot be read in pieces. */
+  /** Returns the rest of the file, for formats that cannot be parsed in chunks. */
   rest(): Buffer {
     while (this.readMore());
     return this.bytes.subarray(this.at, this.end)
   }
 
-  /** Consumes up to a place and counts the lines. */
+  /** Consumes the bytes before `to`, and counts their lines. */
   advance(to: number): void {
     for (;;) {
       const newline = this.bytes.indexOf(NEWLINE, this.at)
@@ -72,14 +72,14 @@ export class Source {
     this.at = to
   }
 
-  /** Consumes up to and with the end of a line, which stands at a place. */
+  /** Consumes the bytes up to and including the newline at `place`. */
   newline(place: number): void {
     this.at = place + 1
     this.lineStart = this.at
     this.line++
   }
 
-  /** What begins at a place, for an error message. */
+  /** Quotes the text at an offset for an error message. */
   excerptAt(place: number): string {
     if (place >= this.end) return 'the end of the file'
     const text = this.text(place, Math.min(this.end, place + 80))
@@ -90,7 +90,7 @@ export class Source {
     return this.bytes.toString('utf8', from, to)
   }
 
-  /** An error at a place that is not consumed yet. */
+  /** An error with the line and column of an offset, which must not be consumed yet. */
   error(place: number, message: string): FormatError {
     this.advance(place)
     return new FormatError(`${this.name}:${this.line}:${place - this.lineStart + 1}: ${message}`)

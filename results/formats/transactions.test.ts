@@ -1,4 +1,4 @@
-/** Transactions in the notations of others are those of our own. */
+/** Transactions in Elle's and elle-cli's notations are checked like our own. */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { listAppend } from '../../checkers/transactions/list-append.ts'
@@ -27,7 +27,7 @@ const skew = `[
 test.each([
   ['h.edn', paper, 'G-single-item', 'consistent-view, repeatable-read'],
   ['h.json', skew, 'G2-item', 'repeatable-read'],
-])('%s', (name, text, type, not) => {
+])('the transactions in %s show the expected anomaly', (name, text, type, not) => {
   const { history } = readHistoryFrom(text, name)
   const verdict = listAppend('serializable')(history, unlimited)
   expect(verdict.stats?.not).toMatch(new RegExp(`^${not}`))

@@ -34,7 +34,7 @@ const value = fc.oneof(
   }),
 )
 const text = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('timeout', ':a b'))
-/** Texts that read as other values, or as such texts. */
+/** Strings that look like other values, or like quoted forms of such strings. */
 const alike = fc.constantFrom(
   '1',
   '"1"',
@@ -102,7 +102,7 @@ const histories = fc.boolean().chain((keyed) =>
     }),
 )
 
-describe('what is written and read back is the same history', () => {
+describe('a history survives a round trip', () => {
   const plain = (history: Iterable<unknown>): unknown => JSON.parse(JSON.stringify([...history]))
 
   test(
@@ -128,7 +128,7 @@ describe('what is written and read back is the same history', () => {
           const clients = [...history].some(({ process }) => process !== 'nemesis')
           const options = { format: 'edn', independent: keyed && clients } as const
           const again = readHistoryFrom(written('edn', history), 'h', options)
-          // There a failure is no answer, and says so.
+          // In EDN a failure is not an observation, so the reader gives it an error.
           const told = [...history].map((event) =>
             event.type === 'fail' && event.process !== 'nemesis'
               ? { error: UNEXPLAINED, ...event }
@@ -151,7 +151,7 @@ describe('EDN', () => {
     { type: 'info', process: 'nemesis', f: 'kill', value: { nodes: ['n1'] }, time: 10 },
   ])
 
-  test('is what Jepsen reads', () => {
+  test("is written in Jepsen's notation", () => {
     expect(written('edn', history)).toBe(
       `{:index 0, :time 5, :type :invoke, :process 0, :f :cas, :value ["x" [1 2]], :node "n1"}
 {:index 1, :time 9, :type :info, :process 0, :f :cas, :value ["x" [1 2]], :error "timeout"}
@@ -160,7 +160,7 @@ describe('EDN', () => {
     )
   })
 
-  test('of some keys only is refused', () => {
+  test('cannot be written if only some operations have keys', () => {
     const mixed = History.from([
       { type: 'invoke', process: 0, f: 'read', key: 'x', value: null },
       { type: 'invoke', process: 1, f: 'read', value: null },

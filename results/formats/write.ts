@@ -1,7 +1,7 @@
 /**
- * Writes histories: our JSON lines, and EDN as Jepsen writes it, for Knossos, Elle and their relatives.
- * What is read back is the same history, with two exceptions that `docs/histories.md` names: a nemesis
- * has no key in EDN, and keys must be given as such (`independent`) where the values do not tell.
+ * Writes histories as JSON lines, or as Jepsen's EDN for Knossos, Elle and similar tools. Reading the output gives the same
+ * history, with two exceptions (see `docs/histories.md`): nemesis events lose their key in EDN, and the reader needs the
+ * option `independent` if the values alone do not reveal the keys.
  */
 import {
   type History,
@@ -13,7 +13,7 @@ import {
 import { fieldNames, keyNames } from '../../checkers/shared/key-names.ts'
 import { FormatError } from './format-error.ts'
 
-/** Writers by the name of their format: the text of a history in pieces. */
+/** Writers by format name. Each yields the text of a history in chunks. */
 export const writers = {
   edn: (history: History): Iterable<string> => writeEdn(history),
   jsonl: (history: History): Iterable<string> => pieces(history, jsonLine),
@@ -26,13 +26,13 @@ const jsonLine = (event: HistoryEvent): string => {
   return `${JSON.stringify({ ...event, ...key, value: event.value ?? null })}\n`
 }
 
-/** @throws FormatError where only some operations have keys, which EDN cannot tell apart */
+/** @throws FormatError if only some operations have keys, which EDN cannot express */
 const writeEdn = (history: History): Iterable<string> => {
   const keyed = keyedOf(history)
   return pieces(history, keyed ? (event) => ednLine(event, pairOf(event)) : ednLine)
 }
 
-/** Lines joined to pieces that are worth writing. */
+/** Joins lines into chunks that are large enough to write efficiently. */
 function* pieces(
   history: History,
   lineOf: (event: HistoryEvent) => string,
@@ -66,7 +66,7 @@ const keyedOf = ({ columns, length }: History): boolean => {
   return first === true
 }
 
-/** What `jepsen.independent` makes of a key and a value. */
+/** Wraps a client's value in a [key value] pair, as `jepsen.independent` does. */
 const pairOf = (event: HistoryEvent): unknown =>
   event.process === 'nemesis' ? event.value : [keyNames.back(event.key!), event.value]
 
@@ -82,11 +82,11 @@ const ednLine = (event: HistoryEvent, value: unknown = event.value): string => {
   )
 }
 
-/** A name that is a keyword to everybody, or a string. */
+/** Writes a name as a keyword if every EDN reader accepts it as one, and as a string otherwise. */
 const nameOf = (name: string): string =>
   /^[A-Za-z][\w.*+!?<>=-]*$/.test(name) ? `:${name}` : JSON.stringify(name)
 
-/** A JSON value as EDN. Keys of objects are texts, unless they are the names of others. */
+/** Writes a JSON value as EDN. Field names become strings, unless they encode a key of another type. */
 const ednOf = (value: unknown): string => {
   if (value === null || value === undefined) return 'nil'
   if (typeof value === 'number') return number(value)
@@ -98,7 +98,7 @@ const ednOf = (value: unknown): string => {
   return `{${entries.join(', ')}}`
 }
 
-/** Whole numbers that a double cannot tell apart are written as doubles. */
+/** Integers beyond 2^53 may have been rounded, so they are written as doubles. */
 const number = (value: number): string =>
   Number.isInteger(value) && !Number.isSafeInteger(value) && !String(value).includes('e')
     ? `${value}.0`

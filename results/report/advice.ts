@@ -1,15 +1,15 @@
-/** What a reader can do about a run without a verdict. Advice depends on the codes of its reasons, never on their words. */
+/** Suggests next steps for a run without a verdict. The advice depends on reason codes, never on the messages. */
 import { errorsOf, type ReasonCode } from '../outcome.ts'
 import type { Findings } from './findings.ts'
 import { line } from './text.ts'
 
-/** Sentences, the most promising step first. */
+/** Returns the advice as sentences, most promising step first. */
 export const adviceFor = ({
   run,
   verdict,
 }: Pick<Findings, 'run' | 'verdict'>): readonly string[] => {
   if (verdict.outcome === 'violation') return []
-  // After an error or an interrupt, it is no news that the checkers had too little to judge.
+  // After an error or an interrupt, the checkers are bound to have too few operations, so skip those reasons.
   const reasons = verdict.outcome === 'error' ? errorsOf(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
   const table = run?.cluster === 'hosts' ? { ...advice, ...adviceForHosts } : advice
@@ -32,7 +32,7 @@ const NO_EFFECT =
   'The fault never took effect, so the run says nothing about it. The table of faults below shows the ' +
   'evidence; schism doctor lists the faults that this machine supports.'
 
-/** `RUN` stands for the run. Undefined: the reason itself says all that there is to say. */
+/** `RUN` is replaced by the run's ID. Undefined means that the reason's own message is enough. */
 const advice: AdviceTable = {
   vacuous: TOO_FEW_OPERATIONS,
   'too-few-operations': TOO_FEW_OPERATIONS,
@@ -81,7 +81,7 @@ const advice: AdviceTable = {
   interrupted: 'The run was stopped early. The verdict covers what was recorded until then.',
 }
 
-/** schism has no containers there, and no logs. */
+/** Overrides for runs on the user's own hosts, where schism has no containers and no node logs. */
 const adviceForHosts: Partial<AdviceTable> = {
   infrastructure: undefined,
   'not-ready': 'Check the addresses in --hosts, and that the servers are running.',

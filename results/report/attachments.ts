@@ -1,7 +1,6 @@
 /**
- * Bulky data of a report: compressed pieces in blocks of their own, which the page inflates when it needs them. Each
- * piece is compressed by itself, so that only one is in memory at a time, and a report that was cut off still has its
- * first pieces.
+ * Embeds a report's bulk data as gzip blocks, which the page inflates on demand. Each piece is compressed separately, so
+ * only one is in memory at a time and the first pieces of a truncated report are still readable.
  */
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
@@ -19,7 +18,7 @@ const OPTIONS = { level: 4, memLevel: 7 }
 
 const compress = promisify(gzip)
 
-/** The blocks as HTML elements, one a line. A generator of pieces is told how many bytes each piece took. */
+/** Yields one `<script>` element per piece. Passes each piece's encoded size back to its iterator through `next`. */
 export async function* attachmentBlocks(attachments: Attachments): AsyncGenerator<string> {
   for (const [name, pieces] of Object.entries(attachments)) {
     const iterator = pieces[Symbol.iterator]()

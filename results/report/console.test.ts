@@ -59,12 +59,12 @@ describe('the first line', () => {
       /^MALFORMED {2}\/tmp\/run: line 3: no type$/,
     ],
   ]
-  test.each(lines)('%s', (_, text, expected) => {
+  test.each(lines)('%s states the verdict and a summary', (_, text, expected) => {
     expect(text.split('\n')[0]).toMatch(expected)
   })
 })
 
-test('the numbers say how much was answered, in the kinds of time that there were', () => {
+test('availability is reported only for the periods that have data', () => {
   const stats = { 'answered.before': 1, 'gapMs.before': 12, 'answered.during': 0.9746 }
   const checkers = { ...register.verdict.checkers, availability: { valid: true, stats } } as const
   expect(report(register, { checkers })).toContain(
@@ -92,7 +92,7 @@ test('the errors are counted, the most frequent first, as one printable line eac
   expect(report(sampleRun('set', { faults: false }))).not.toContain('times  error')
 })
 
-test('a run without a verdict says what to do about it, a violation where it stands', () => {
+test('an unknown run gets advice, and a violation gets its consistency levels', () => {
   const unknown = concludeWith('out-of-time', 'out of time on key 7')
   expect(report(register, unknown)).toMatch(/\nnext {7}Give the checkers more time/)
   expect(report(register)).not.toMatch(/\n(next|stands) /)
@@ -123,7 +123,7 @@ test('the headline says that the vendor documents a loss, but not an invented el
   expect(headline('unexpected')).toMatch(/\(promised: best-effort\)$/)
 })
 
-test('changes of leader are unknown where the system does not report its leader', () => {
+test('leader changes are unknown if the system does not report its leader', () => {
   const events = [...register.history].filter(
     ({ value }) => (value as { kind?: string } | null)?.kind !== 'primaries',
   )
@@ -132,7 +132,7 @@ test('changes of leader are unknown where the system does not report its leader'
   expect(report(sampleRun('register', { faults: false }))).toContain('no leader changes')
 })
 
-test('what was run stands under the verdict', () => {
+test('the report names the system, workload, seed and installed faults', () => {
   expect(report(set)).toMatch(
     /\ntested {5}redis-sentinel 7\.0\.15 with set, 3 nodes, seed 45100, begun 2026-01-02 03:04:05 UTC;/,
   )
@@ -156,13 +156,13 @@ describe('a violation', () => {
     expect(text).toContain('partition #3 on')
   })
 
-  test('says how to repeat it and where everything is', () => {
+  test('prints the command that repeats the run, and the run folder', () => {
     expect(text).toMatch(/^repeat +schism test redis-sentinel .* --seed 45100$/m)
     expect(text).toMatch(/^run +\/runs\/x$/m)
   })
 })
 
-test('without a run, the file that was judged speaks for itself', () => {
+test('without a run record, the headline names the file and there is no repeat command', () => {
   const { verdict, history } = set
   const text = consoleReport({
     verdict: { ...verdict, input: 'a.jsonl' },
@@ -179,7 +179,7 @@ test('every line but command and paths is at most 100 columns', () => {
       if (!/^(repeat|run|report) /.test(row)) expect(row.length, row).toBeLessThanOrEqual(100)
 })
 
-test('an operation that was still open, an unknown index and foreign nemesis events do no harm', () => {
+test('tolerates open operations, unknown indexes and malformed nemesis events', () => {
   const history = History.from([
     { type: 'info', process: 'nemesis', f: 'start', value: 'anything' },
     { type: 'info', process: 'nemesis', f: 'observe', value: { kind: 'primaries' } },
@@ -209,7 +209,7 @@ test('hostile values stay one printable line each', () => {
   expect(text.length).toBeLessThan(20_000)
 })
 
-describe('a history from elsewhere', () => {
+describe('an imported history', () => {
   const history = History.from([
     { process: 0, type: 'invoke', f: 'write', value: 1 },
     { process: 0, type: 'ok', f: 'write', value: 1 },
@@ -217,13 +217,13 @@ describe('a history from elsewhere', () => {
   const told = (verdict: VerdictRecord, of: History): string =>
     consoleReport({ run: undefined, verdict, history: of, folder: 'elsewhere.edn' })
 
-  test('without times has no latencies and no rate', () => {
+  test('without timestamps gets no latencies and no throughput', () => {
     const text = told(register.verdict, history)
     expect(text).toMatch(/write +1 +0 +0\s*\n/)
     expect(text).not.toMatch(/ ms|a second/)
   })
 
-  test('without a record of faults says nothing of any, whatever the verdict', () => {
+  test('without nemesis events gets no mention of faults or leaders', () => {
     const valid = told(register.verdict, history)
     expect(valid).toMatch(/^VALID {2}\S+: linearizable over 1 operation$/m)
     const anomaly = { type: 'stale-read', summary: 's', ops: [0], checker: 'linearizable' }
@@ -232,7 +232,7 @@ describe('a history from elsewhere', () => {
     for (const text of [valid, violation]) expect(text).not.toMatch(/fault|leader/)
   })
 
-  test('gives its object no name that it may not have', () => {
+  test('gets a headline that does not guess the type of object', () => {
     const violated = (checker: string, type: string, stats = {}) => {
       const anomalies = [{ type, summary: '', ops: [0], checker }]
       const checkers = {
@@ -247,14 +247,14 @@ describe('a history from elsewhere', () => {
     expect(violated('linearizable', 'duplicated', '')).toMatch(/ duplicated an element$/)
   })
 
-  test('with one says what was broken', () => {
+  test('with nemesis events gets its faults and leader changes reported', () => {
     const text = told(register.verdict, register.history)
     expect(text).toMatch(/^VALID .* operations, through 3 faults and 3 leader changes$/m)
     expect(text).toMatch(/3 of 3 faults installed/)
   })
 })
 
-test('a proof has what nodes printed meanwhile, if that is little', () => {
+test('log lines printed during a proof are shown only if there are few', () => {
   const { history, verdict } = set
   const [first] = verdict.anomalies[0]!.ops
   const at = [...history.operations()].find(({ invoke }) => invoke.index === first)!.invoke.time

@@ -1,7 +1,7 @@
 /**
- * The verdict on the console: the sentence first, then the proof, the faults around it, the numbers, and how to
- * repeat the run. Plain lines of at most 100 columns that read the same in a CI log without colours; only the command,
- * the paths and quoted logs are longer, so that they can be copied.
+ * Prints the verdict on the console: the headline, the proof, the faults around it, statistics, and the command that
+ * repeats the run. Lines are at most 100 columns and need no colour, so they read the same in a CI log. Commands, paths and
+ * quoted logs may be longer, so that they can be copied.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -30,10 +30,10 @@ export interface ConsoleReport {
   readonly run?: RunRecord | undefined
   readonly verdict: VerdictRecord
   readonly history: History
-  /** The run's folder, or the file that was judged. */
+  /** The run's folder, or the history file that was checked. */
   readonly folder: string
   readonly reportPath?: string | undefined
-  /** What the nodes printed. */
+  /** Excerpts of the node logs. */
   readonly logs?: readonly NodeLog[]
 }
 
@@ -45,11 +45,11 @@ const REASONING_MAX = 40
 const FAULTS_MAX = 4
 const NOTES_MAX = 10
 const ERRORS_MAX = 4
-/** More lines than these would hide the rest; the page has them. */
+/** Longer output would bury the rest of the report. The HTML report has the omitted lines. */
 const PRINTED_MAX = 12
 const WHOLE_RUN_MAX = 20
 const QUOTED_MAX = 60
-/** The end of a line of a log often has the cause, so it may be wider than the report. */
+/** Log lines often end with the cause, so quoted lines may be wider than the report. */
 const QUOTED_WIDTH = 240
 
 /** The report as text, without a newline at its end. Colours follow chalk's level, hence NO_COLOR. */
@@ -77,7 +77,7 @@ export const consoleReport = (report: ConsoleReport): string => {
     neverStarted(findings) ? [] : numberLines(findings),
     errorLines(history),
     [
-      // The first line has one of the problems already.
+      // Skip the problem that the headline already shows.
       ...labelled(
         'problem',
         errorsOf(verdict)
@@ -115,7 +115,7 @@ const quotedLogLines = ({ reasons }: VerdictRecord): readonly string[] =>
 
 const label = (text: string): string => chalk.dim(text.padEnd(LABEL_WIDTH))
 
-/** Texts wrapped beside one label. */
+/** Wraps the texts in a column to the right of one label. */
 const labelled = (name: string, texts: readonly string[]): readonly string[] =>
   texts
     .flatMap((text) => wrap(text, WIDTH - LABEL_WIDTH))
@@ -150,7 +150,7 @@ const proofLines = (found: Proof): readonly string[] => {
   const { anomaly, operations, total, digits, hasRealTime } = found
   const some = total > operations.length ? `${operations.length} of the ${count(total)}` : 'the'
   const by = `${line(anomaly.type, 60)}, found by ${line(anomaly.checker, 60)}`
-  // A proof in steps names its operations by their numbers.
+  // A step-by-step proof refers to operations by index, so the table must show the index.
   const hasNumbers = !hasRealTime || anomaly.summary.includes('T1 is operation')
   const row = (number: string, cells: readonly string[]): readonly string[] => [
     ...(hasNumbers ? [number] : []),
@@ -192,7 +192,7 @@ const contextLines = (found: Proof, isRecorded: boolean): readonly string[] => {
   ]
 }
 
-/** All planned calls, faults and printed lines of a minimized run, in one order; undefined for a larger run. */
+/** Lists a minimized run's planned calls, faults and log lines in time order. Undefined for a larger run. */
 const wholeRunLines = (
   { run, history, logs = [] }: ConsoleReport,
   { events }: Findings,
@@ -223,7 +223,7 @@ const wholeRunLines = (
   return ['the whole run, without its final reads', ...rows.flatMap((row) => indented(row, 2))]
 }
 
-/** What the nodes printed around the proof, if that is little. */
+/** Lists the log lines printed during the proof, or none if there are too many. */
 const printedLines = ({ span: [from, to] }: Proof, logs: readonly NodeLog[]): readonly string[] => {
   const printed = logs
     .flatMap(({ lines }) => lines)

@@ -1,4 +1,4 @@
-/** Reports of runs whose files have the right form and odd content. */
+/** Tests reports of runs whose files are well-formed but have unusual content. */
 import { expect, test } from 'vitest'
 import { inheritedNames } from '../../checkers/testing/odd-values.ts'
 import { consoleReport } from './console.ts'
@@ -23,6 +23,6 @@ test.each(inheritedNames)(
   },
 )
 
-test('a run has no logs if a file is in the place of their folder', () => {
+test('a run has no logs if its logs folder is a regular file', () => {
   expect(nodeLogs(import.meta.filename, run, [])).toEqual([])
 })

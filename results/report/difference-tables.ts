@@ -1,11 +1,8 @@
-/**
- * What differs between two runs, as tables with a column for each run: for the console and for the page of the
- * server.
- */
+/** Compares two runs in tables with one column per run. The console and the server's page share these tables. */
 import type { RunDifference } from '../archive/difference.ts'
 import { count, counted, duration, line } from './text.ts'
 
-/** Each row has what is compared, and its value in each run. */
+/** Each row holds a label, followed by its value in each run. */
 export const differenceTables = (found: RunDifference) =>
   [
     {

@@ -1,4 +1,4 @@
-/** What differs between two runs, on the console: verdicts first, then the plan, then the numbers. */
+/** Prints the comparison of two runs on the console: verdicts first, then the plan, then statistics. */
 import chalk from 'chalk'
 import type { RunDifference } from '../archive/difference.ts'
 import { differenceTables } from './difference-tables.ts'

@@ -1,16 +1,22 @@
 /**
- * The layout of a proof's drawing. A proof may join operations of a millisecond with reads a minute later, which no
- * linear axis shows. So the axis keeps the order of all starts and ends, and the distance between two of them grows
- * with the logarithm of the time between them. Bars overlap exactly where operations were concurrent.
+ * Lays out a proof's operations as bars on a time axis.
+ *
+ * A proof may combine a 1 ms write with a read a minute later, and a linear axis cannot show both. This axis keeps the
+ * order of all invocations and completions, but a gap of t ms takes 1 + log10(1 + t) units of width. Bars therefore overlap
+ * exactly when their operations were concurrent.
+ *
+ * Example: events at 0, 9 and 10,008 ms have gaps of 9 and 9,999 ms, which are drawn 2 and 5 units wide.
+ *
+ * The arrows for real-time order take O(n³) for n operations; the page draws at most 40.
  */
 import type { OperationView, Proof } from './proof.ts'
 import { describeLeaderChange } from './run-events.ts'
 import { line, seconds } from './text.ts'
 
-/** Places on the axis (`from`, `to`, `at`) are between 0 and 1. */
+/** Positions on the axis (`from`, `to`, `at`) are between 0 and 1. */
 export type Drawing = NonNullable<ReturnType<typeof drawing>>
 
-/** An edge of the proof between two drawn operations, by their numbers. */
+/** A proof edge between two drawn operations. `from` and `to` are positions in the list of drawn operations. */
 export type DrawnEdge = ReturnType<typeof drawnEdges>[number]
 
 /** @param contradicting the `index` of the operation that contradicts the others */
@@ -54,7 +60,7 @@ export const drawing = (found: Proof, contradicting?: number) => {
       to: toNs >= last ? 1 : place(toNs),
       label: `${name} on ${targets}`,
     })),
-    /** Changes of leader. */
+    /** Leader changes. */
     marks: changes.map((change) => ({
       at: place(change.timeNs),
       name: `→ ${change.to.join(' + ')}`,
@@ -71,7 +77,7 @@ export const drawing = (found: Proof, contradicting?: number) => {
   }
 }
 
-/** The edges of an anomaly whose both ends are drawn. @param indexes of the drawn operations */
+/** Keeps the edges that have both ends in the drawing. @param indexes the `index` of each drawn operation */
 export const drawnEdges = (
   edges: NonNullable<Proof['anomaly']['edges']>,
   indexes: readonly number[],
@@ -102,7 +108,7 @@ const labelOf = (
   return `${f} ${value}${outcome === 'ok' ? '' : `: ${outcome}${error && `, ${error}`}`}`
 }
 
-/** Pairs of bars on different lanes of which the first ended before the second began, without those that others imply. */
+/** Returns the transitive reduction of the real-time order, omitting pairs within one process. */
 const realTimeOrder = (operations: readonly OperationView[]) => {
   const isBefore = (a: OperationView, b: OperationView) => a.toNs !== undefined && a.toNs < b.fromNs
   return operations.flatMap((a, from) =>
@@ -116,10 +122,10 @@ const realTimeOrder = (operations: readonly OperationView[]) => {
   )
 }
 
-/** Room before the first and after the last moment. */
+/** Space before the first event and after the last, as a fraction of the axis. */
 const MARGIN = 0.02
 
-/** A monotonic map from the given moments (ns) to places. */
+/** Maps the given times (ns) to positions on the axis, preserving their order. Other times have no position. */
 const axis = (moments: readonly number[]): ((ns: number) => number) => {
   const sorted = [...new Set(moments)].sort((a, b) => a - b)
   const places = new Map([[sorted[0]!, 0]])

@@ -10,7 +10,7 @@ const historyOf = (errors: readonly (readonly [string, 'fail' | 'info', string |
     ]),
   )
 
-test('errors that differ in numbers, addresses and ids are one group, with its first and last', () => {
+test('errors that differ only in numbers or IDs are grouped, with first and last occurrence', () => {
   const groups = groupErrors(
     historyOf([
       ['read', 'fail', 'connect ECONNREFUSED 198.18.0.2:2379'],
@@ -29,7 +29,7 @@ test('errors that differ in numbers, addresses and ids are one group, with its f
   expect(brief).toEqual([
     ['read', 'fail', 'peer … is gone', 3, 10, 14],
     ['read', 'fail', 'connect ECONNREFUSED …', 2, 0, 4],
-    // Where nothing differs, the error is whole.
+    // If a group's messages are identical, nothing is replaced.
     ['read', 'info', 'timed out after 3000 ms', 1, 2, 2],
     ['write', 'fail', 'connect ECONNREFUSED 198.18.0.3:2379', 1, 6, 6],
   ])

@@ -1,26 +1,26 @@
-/** Why operations failed or had no answer: errors that differ only in numbers, addresses or ids are one group. */
+/** Groups the errors of fail and info operations. Errors that differ only in numbers, addresses or IDs form one group. */
 import { FAIL, type History, INVOKE, NEMESIS, NONE } from '../../checkers/core/history/history.ts'
 import { line } from './text.ts'
 
 export interface ErrorGroup {
   readonly f: string
   readonly outcome: 'fail' | 'info'
-  /** The error, with `…` for what differs within the group. */
+  /** The error message, with `…` in place of the variable parts if the group's messages differ. */
   readonly error: string
-  /** The first error of the group, whole. */
+  /** The group's first error message, without placeholders. */
   readonly example: string
   readonly count: number
   readonly first: OperationPlace
   readonly last: OperationPlace
 }
 
-/** An operation by the `index` and the time of its invocation. */
+/** Identifies an operation by the `index` and time of its invocation. */
 interface OperationPlace {
   readonly index: number
   readonly fromNs: number
 }
 
-/** A system may put a different word into each of its errors. */
+/** Caps the number of groups, because every error of a system may contain a different word. */
 const GROUPS_MAX = 500
 
 const VARIABLE_PARTS = /0x[\da-f]+|\b[\da-f]{8,}\b|\d+(?:[.:]\d+)*/gi

@@ -43,7 +43,7 @@ const timed = (events: readonly EventInput[]): History =>
 const fateOf = ({ rows }: FatePlot, element: number): string | undefined =>
   rows.find((row) => row.element === String(element))?.fate
 
-describe('of a set', () => {
+describe('in a set workload', () => {
   const history = timed([
     ...call(0, 'add', 1),
     ...call(0, 'add', 2),
@@ -54,7 +54,7 @@ describe('of a set', () => {
     ...call(3, 'read', null, 'ok', [1, 3, 9]),
   ])
 
-  test('elements of different keys are different ones', () => {
+  test('equal elements under different keys are tracked separately', () => {
     const keyed = (key: string, events: readonly EventInput[]) =>
       events.map((event) => ({ ...event, key }))
     const history = timed([
@@ -69,7 +69,7 @@ describe('of a set', () => {
     ])
   })
 
-  test('an element that a node lacks in the end is lost, whatever the others hold', () => {
+  test('an element missing from the final read of one node is lost, even if another node has it', () => {
     const history = timed([
       ...call(0, 'add', 1, 'ok', 1, 'n1'),
       ...call(1, 'read', null, 'ok', [], 'n2'),
@@ -78,7 +78,7 @@ describe('of a set', () => {
     expect(fateOf(fatePlot(history, ofSet)!, 1)).toBe('lost')
   })
 
-  test('each element has its fate, the bad ones first, failed adds that nobody saw none', () => {
+  test('elements are listed worst fate first, without failed adds that were never read', () => {
     const plot = fatePlot(history, ofSet)!
     expect(plot.rows.map(({ element, fate }) => [element, fate])).toEqual([
       ['9', 'wrong'],
@@ -97,7 +97,7 @@ describe('of a set', () => {
     expect(plot.rows[4]).toMatchObject({ firstSeenS: 1.1, lastSeenS: 1.3 })
   })
 
-  test('bins count every element that was added, each at its add', () => {
+  test('the bins count each added element exactly once', () => {
     const { counts, totals, x } = fatePlot(history, ofSet)!
     for (const fate of FATES) {
       const sum = counts[fate].reduce((total, n) => total + n, 0)
@@ -106,7 +106,7 @@ describe('of a set', () => {
     }
   })
 
-  test('as many are lost as the checker says', () => {
+  test('the totals match the statistics of the set checker', () => {
     const add = fc.record({ acked: fc.boolean(), reads: fc.subarray([0, 1, 2]) })
     fc.assert(
       fc.property(fc.array(add, { minLength: 1, maxLength: 12 }), (adds) => {
@@ -125,13 +125,13 @@ describe('of a set', () => {
   })
 })
 
-describe('of replicas', () => {
+describe('in other replicated workloads', () => {
   const final = (n1: readonly number[], n2: readonly number[]): EventInput[] => [
     ...call(8, 'read', null, 'ok', n1, 'n1'),
     ...call(9, 'read', null, 'ok', n2, 'n2'),
   ]
 
-  test('an element is ok when the last read of every node has it, and unknown when one has not', () => {
+  test('an element is kept if the last read at every node has it, and unknown if one lacks it', () => {
     const plot = fatePlot(
       timed([
         ...call(0, 'add', 1),
@@ -149,7 +149,7 @@ describe('of replicas', () => {
     ])
   })
 
-  test('an element is lost only where a checker says so', () => {
+  test('an element is lost only if a checker reports it', () => {
     const history = timed([...call(0, 'add', 1), ...call(0, 'add', 2), ...final([], [])])
     expect(fateOf(fatePlot(history, ofReplicas)!, 1)).toBe('unknown')
     const accused = fatePlot(history, verdictOf({ eventual: { valid: false } }, [1]))!
@@ -157,7 +157,7 @@ describe('of replicas', () => {
   })
 })
 
-test('histories of other objects have no fates', () => {
+test('histories that are not about sets have no fate plot', () => {
   expect(fatePlot(timed(call(0, 'write', 1)), ofReplicas)).toBeUndefined()
   expect(
     fatePlot(timed([...call(0, 'add', 1), ...call(0, 'read', null, 'ok', 7)]), ofReplicas),

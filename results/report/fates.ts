@@ -1,8 +1,7 @@
 /**
- * What became of every element that was added to a set or broadcast. For sets, the checker's own record decides
- * (checkers/data-types/set/element-fates.ts). Elsewhere an element counts as kept if the last read of every replica has
- * it, and
- * as lost only if a checker says so.
+ * Classifies each element of a set or broadcast workload as kept, lost, and so on. Sets use the set checker's own analysis
+ * (checkers/data-types/set/element-fates.ts). In other workloads, an element is kept if every replica's last read contains
+ * it, and lost only if a checker reports it as lost.
  */
 import { unlimited } from '../../checkers/core/checker.ts'
 import {
@@ -43,10 +42,10 @@ export type FatePlot = NonNullable<ReturnType<typeof fatePlot>>
 
 const BINS_MAX = 240
 const ROWS_MAX = 500
-/** With more elements, only the checker of sets has tables that are compact enough. */
+/** Above this size only sets are plotted, because only the set checker's tables are compact enough. */
 const ELEMENTS_MAX = 200_000
 
-/** Undefined for a history without elements. O(events + lengths of the reads). */
+/** Counts the elements by fate and time of add. Returns undefined for a history without elements. */
 export const fatePlot = (history: History, verdict: VerdictRecord) => {
   if (history.length === 0) return undefined
   const elements =
@@ -61,7 +60,7 @@ export const fatePlot = (history: History, verdict: VerdictRecord) => {
   const each = <T>(of: (some: readonly Element[]) => T) =>
     Object.fromEntries(byFate.map(([fate, some]) => [fate, of(some)])) as Record<Fate, T>
   return {
-    /** Bins of equal length, by the time at which elements were added: the start of each, s. */
+    /** Elements are binned by the time of their add. `stepS` is the bin width and `x` each bin's start, in seconds. */
     stepS,
     x: Array.from({ length: bins }, (_, bin) => Number((bin * stepS).toFixed(6))),
     counts: each((some) => {
@@ -70,7 +69,7 @@ export const fatePlot = (history: History, verdict: VerdictRecord) => {
       return column
     }),
     totals: each((some) => some.length),
-    /** Some elements, the wrong and the lost ones first. */
+    /** Up to `ROWS_MAX` elements, wrong and lost ones first. */
     rows: byFate
       .toReversed()
       .flatMap(([, some]) => some.toSorted((a, b) => a.add - b.add))
@@ -79,7 +78,7 @@ export const fatePlot = (history: History, verdict: VerdictRecord) => {
   }
 }
 
-/** Events by their positions, NEVER if there was none. */
+/** The numbers are event positions in the history, or NEVER if the event did not occur. */
 interface Element {
   readonly name: string
   readonly fate: Fate
@@ -89,7 +88,7 @@ interface Element {
   readonly lastSeen: number
 }
 
-/** Times in s; absent if it never happened. */
+/** Times are in seconds, and absent for events that did not occur. */
 const rowOf = ({ columns: { time, index } }: History, element: Element) => {
   const { name, fate, add, acked, firstSeen, lastSeen } = element
   const [addedS, acknowledgedS, firstSeenS, lastSeenS] = [add, acked, firstSeen, lastSeen].map(
@@ -104,7 +103,7 @@ const rowOf = ({ columns: { time, index } }: History, element: Element) => {
   }
 }
 
-/** None if the history is not one of a set, whatever its verdict says. */
+/** Returns no elements if the history does not fit the set model, even if the verdict lists a set checker. */
 const setElements = (history: History): readonly Element[] => {
   try {
     return [...splitByKey(history)].flatMap(elementsOfPart)
@@ -137,7 +136,7 @@ const elementsOfPart = ({ key, history, positions }: KeyHistory): readonly Eleme
   })
 }
 
-/** As the checker `set` decides; undefined for an element that was never read and whose every add failed. */
+/** Follows the rules of the `set` checker. Undefined if the element was never read and all its adds failed. */
 const fateInSet = (fates: SetFates, at: number): Fate | undefined => {
   const [missing, seen] = [fates.missing[at]!, fates.lastSeen[at]!]
   if (fates.unexpected[at] !== NEVER || fates.doubled[at] !== NEVER) return 'wrong'
@@ -147,9 +146,9 @@ const fateInSet = (fates: SetFates, at: number): Fate | undefined => {
   return fates.added[at] === NEVER ? undefined : 'unknown'
 }
 
-/** What is known of an element while the history is read. */
+/** An element's state during the scan of the history. */
 interface Draft {
-  /** Number of its key, or NONE. */
+  /** Index into the history's keys, or NONE. */
   readonly key: number
   readonly element: Primitive
   add: number
@@ -158,7 +157,7 @@ interface Draft {
   isRemoved: boolean
   firstSeen: number
   lastSeen: number
-  /** How many of the last reads have it. */
+  /** How many replicas returned the element in their last read. */
   lastReads: number
 }
 
@@ -235,7 +234,7 @@ const noteUpdate = ({ columns, fs }: History, draft: Draft, position: number): v
   if (outcome === FAIL) draft.hasFailed = true
 }
 
-/** The elements that checkers call lost, as their anomalies name them. */
+/** Collects the elements that the anomalies report as lost or divergent, formatted by `show`. */
 const lostElements = ({ anomalies }: VerdictRecord): ReadonlySet<string> =>
   new Set(
     anomalies

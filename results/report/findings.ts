@@ -1,4 +1,4 @@
-/** What every report of a run is made of: the verdict, what clients measured, and what happened to the cluster. */
+/** The input of every report: the verdict, client-side measurements, and cluster events. */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
@@ -21,7 +21,7 @@ export const findingsOf = (
   history: History,
 ): Findings => ({ run, verdict, measures: measure(history), events: readRunEvents(history) })
 
-/** Reasons that mean that the run tested too little. Others mean that a checker could not decide. */
+/** These reasons mean that the run tested too little. The others mean that a checker could not decide. */
 const VACUOUS: readonly ReasonCode[] = [
   'vacuous',
   'too-few-operations',
@@ -29,13 +29,13 @@ const VACUOUS: readonly ReasonCode[] = [
   'fault-unnoticed',
 ]
 
-/** Why a run without a verdict proves nothing; undefined if it might with more time or memory. */
+/** Returns the reason why an unknown run was vacuous. Undefined if, for example, it only needs more time or memory. */
 export const findVacuity = ({ verdict }: Findings): Reason | undefined =>
   verdict.outcome === 'unknown'
     ? verdict.reasons.find(({ code }) => VACUOUS.includes(code))
     : undefined
 
-/** Whether the run failed before any client did anything, so that checkers had nothing to judge. */
+/** Whether the run failed before its first client operation, which leaves nothing to check. */
 export const neverStarted = ({ verdict, measures }: Findings): boolean =>
   verdict.outcome === 'error' && measures.operations === 0
 
@@ -43,6 +43,6 @@ export const neverStarted = ({ verdict, measures }: Findings): boolean =>
 export const knowsFaults = ({ run, events }: Findings): boolean =>
   run !== undefined || events.isRecorded
 
-/** `etcd register`, or the file that was judged. */
+/** `etcd register`, or the name of the history file that was checked. */
 export const subject = ({ run, verdict }: Findings): string =>
   run === undefined ? line(verdict.input, 120) : `${line(run.system, 60)} ${line(run.workload, 60)}`

@@ -31,7 +31,7 @@ describe('advice', () => {
     expect(adviceFor(code).join('\n')).toMatch(advice)
   })
 
-  test('and the word of the headline depend on the code of a reason, and not on its wording', () => {
+  test('depends on the reason code and not on the message, as does the headline word', () => {
     const messages = ['out of time', 'the fault kill #1 had no effect', 'n1 does not build', '']
     for (const code of reasonCodes) {
       const screens = messages.map((message) => screen(register, concludeWith(code, message)))
@@ -40,20 +40,20 @@ describe('advice', () => {
     }
   })
 
-  test('is absent where schism knows no remedy', () => {
+  test('is absent for a decided run and for a reason without a remedy', () => {
     expect(adviceFor('undecided')).toEqual([])
     expect(screen(register).advice).toEqual([])
     expect(screen(set).advice).toEqual([])
   })
 
-  test('names the run, whatever it is called', () => {
+  test('quotes the run ID literally, even if it contains $ patterns', () => {
     const run = { ...register.run, id: '$& $1' }
     const [advice] = screen({ ...register, run }, concludeWith('out-of-time', '')).advice
     expect(advice).toContain('schism check $& $1 --check-timeout')
   })
 })
 
-test('the first screen says what each checker could not decide, apart from the errors', () => {
+test('the first screen lists undecided checkers separately from harness errors', () => {
   const told = conclude([
     { code: 'vacuous', message: 'nothing', checker: 'stats' },
     { code: 'not-ready', message: 'n1 ended' },
@@ -64,14 +64,14 @@ test('the first screen says what each checker could not decide, apart from the e
   })
 })
 
-test('only where the harness failed do the nodes have the last word', () => {
+test('the last log lines are shown only after a harness failure', () => {
   const failed = screen(register, concludeWith('not-ready', 'n1 ended'))
   expect(failed.lastLines.map(({ text }) => text)).toEqual(['the last words'])
   expect(failed.problems).toEqual(['n1 ended'])
   expect(screen(set).lastLines).toEqual([])
 })
 
-test('a run whose image does not build says why, and that alone: nothing in it was judged', () => {
+test('a failed image build reports the build error and no checker results', () => {
   const why = `image app:1 does not build: E: Unable to locate package x ("${'y'.repeat(80)}" failed)`
   const checkers = { linearizable: { valid: true }, stats: { valid: 'unknown' } } as const
   const change = { ...concludeWith('build-failed', why), checkers }
@@ -94,7 +94,7 @@ test('a run whose image does not build says why, and that alone: nothing in it w
   expect(text).not.toMatch(/valid|leader change|a second/)
 })
 
-test('what was kept until a run failed is not told as what the system keeps', () => {
+test('a failed run does not claim that the system satisfies a consistency level', () => {
   const failed = screen(register, concludeWith('not-ready', 'n1 ended'))
   expect(failed.standing).toEqual({})
   expect(failed.found).toEqual(['linearizable: valid'])
@@ -107,7 +107,7 @@ test('a run that proves nothing says so in its headline', () => {
   expect(sentence).toBe('etcd register: the run proves nothing: no ok operation')
 })
 
-describe('the standing among the levels of consistency', () => {
+describe('the consistency summary', () => {
   const standing = (change: Partial<VerdictRecord>) => standingOf(findings(register, change))
   const violation = (checker: string, type: string) => ({
     ...({ valid: false, outcome: 'violation' } as const),
@@ -115,11 +115,11 @@ describe('the standing among the levels of consistency', () => {
     anomalies: [{ checker, type, summary: '', ops: [] }],
   })
 
-  test('of a valid run is what was judged', () => {
+  test('of a valid run names the level that was checked', () => {
     expect(standing({})).toEqual({ kept: 'linearizable' })
   })
 
-  test('of a violation that was placed has both sides', () => {
+  test('of a violation with a placement names the satisfied and the violated level', () => {
     const placement = { strongest: 'sequential', weakestBroken: 'linearizable', anomalies: [] }
     expect(standing({ ...violation('linearizable', 'stale-read'), placement })).toEqual({
       kept: 'sequential',
@@ -133,18 +133,18 @@ describe('the standing among the levels of consistency', () => {
     })
   })
 
-  test('of a violation that was not placed claims nothing about weaker levels', () => {
+  test('of a violation without a placement claims nothing about weaker levels', () => {
     expect(standing(violation('linearizable', 'stale-read'))).toEqual({
       broken: 'linearizable',
       open: 'weaker levels were not judged',
     })
   })
 
-  test('by a checker that knows no levels names its anomaly', () => {
+  test('is empty if the checker does not test a consistency level', () => {
     expect(standing(violation('set', 'lost'))).toEqual({})
   })
 
-  test('of transactions is what their checker found against levels', () => {
+  test('of transactions comes from the stats of the isolation checker', () => {
     const stats = {
       strongest: 'snapshot-isolation',
       not: 'repeatable-read',
@@ -164,7 +164,7 @@ describe('the standing among the levels of consistency', () => {
     expect(standing({ checkers: all })).toEqual({ kept: 'serializable' })
   })
 
-  test('of an unknown is not known', () => {
+  test('of an unknown run is empty', () => {
     expect(standing({ ...concludeWith('out-of-time', ''), checkers: {} })).toEqual({})
   })
 })

@@ -1,7 +1,6 @@
 /**
- * The first screen of the page: the verdict in one sentence, the consistency levels, and how to repeat the run. A run
- * that proves nothing says so first, with the reason and what to do about it, so that nobody takes it for a valid
- * one.
+ * Data for the top of the page: the headline, the consistency levels, and the command that repeats the run. A vacuous run
+ * leads with the reason and advice, so that it is not mistaken for a valid run.
  */
 import type { Stats } from '../../checkers/core/checker.ts'
 import { errorsOf, outcomeOfReason, type ReasonCode } from '../outcome.ts'
@@ -14,11 +13,11 @@ import { line } from './text.ts'
 
 export type FirstScreen = ReturnType<typeof firstScreen>
 
-/** Where the system stands among consistency levels; an absent part is unknown. */
+/** The consistency levels that the history satisfies and violates. An absent field is unknown. */
 export interface Standing {
   readonly kept?: string
   readonly broken?: string
-  /** Levels that were not judged or could not be decided. */
+  /** Levels that were not checked or could not be decided. */
   readonly open?: string
 }
 
@@ -31,7 +30,7 @@ export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) =
   const isViolated = verdict.valid === false
   const hasStarted = !neverStarted(findings)
   return {
-    /** The run, or the file that was judged. */
+    /** The run's ID, or the history file that was checked. */
     title: line(run?.id ?? verdict.input, 120),
     outcome,
     provesNothing: findVacuity(findings) !== undefined,
@@ -42,11 +41,11 @@ export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) =
     reasons: hasStarted ? undecided(findings) : [],
     advice: isSettled ? [] : adviceFor(findings),
     promised: promised(findings),
-    // A run that failed does not show what the system keeps.
+    // A failed run is no evidence that the system satisfies a level.
     standing: isSettled || isViolated ? standingOf(findings) : {},
     found: isSettled || isViolated || !hasStarted ? found(findings) : passed(findings),
     notes: someLines(notesOf(findings)),
-    /** If the harness failed: the last lines that the nodes printed, unless a problem quotes those at fault. */
+    /** After a harness failure: the last log lines of each node, unless a problem already quotes a log. */
     lastLines: outcome === 'error' && verdict.reasons.every(({ log }) => !log) ? lastLines : [],
     command: run && line(run.command, 10_000),
   }
@@ -55,7 +54,7 @@ export const firstScreen = (findings: Findings, lastLines: readonly LogLine[]) =
 const someLines = (texts: readonly string[]): readonly string[] =>
   texts.slice(0, LINES_MAX).map((text) => line(text, 1000))
 
-/** Without the warnings of the history that are problems already. */
+/** Returns the verdict's notes and the history's warnings, except warnings already reported as problems. */
 export const notesOf = ({ verdict, events }: Findings): readonly string[] => [
   ...verdict.notes,
   ...events.warnings.filter(
@@ -71,14 +70,14 @@ const shortHeadline = (findings: Findings): Headline => {
     const sentence = `${subject(findings)}: the ${what} proves nothing: ${line(vacuity.message)}`
     return { word: 'PROVES NOTHING', tone: 'unsure', sentence }
   }
-  // The problems below the headline have the whole text.
+  // Shorten a long error. The list of problems below the headline has the full text.
   const end = whole.sentence.indexOf(': ')
   return findings.verdict.outcome === 'error' && whole.sentence.length > 100 && end >= 0
     ? { ...whole, sentence: whole.sentence.slice(0, end) }
     : whole
 }
 
-/** A crash ends its run early. It is no news then that the other checkers had too little to judge. */
+/** Reasons that are hidden after a violation: a crash ends the run early, so other checkers are bound to lack operations. */
 const AFTER_VIOLATION: readonly ReasonCode[] = [
   'incomplete-run',
   'no-final-reads',
@@ -94,7 +93,7 @@ const undecided = ({ verdict }: Findings): readonly string[] =>
       .map(({ checker, message }) => (checker ? `${line(checker, 60)}: ${message}` : message)),
   )
 
-/** From a checker that places histories among levels, or from the checkers of single levels. */
+/** Uses a checker's placement among consistency levels if there is one, otherwise the verdicts of single-level checkers. */
 export const standingOf = ({ verdict }: Findings): Standing => {
   const { placement, checkers, anomalies } = verdict
   const placed =
@@ -123,7 +122,7 @@ export const standingOf = ({ verdict }: Findings): Standing => {
   }
 }
 
-/** The placement in a checker's stats; checkers of transactions call the weakest broken level `not`. */
+/** Reads the placement from a checker's stats. Transaction checkers store the weakest violated level as `not`. */
 const placementIn = (stats: Stats = {}): readonly Omit<Placement, 'anomalies'>[] => {
   const { strongest, weakestBroken = stats.not, undecided } = stats
   if (typeof strongest !== 'string' || typeof weakestBroken !== 'string') return []

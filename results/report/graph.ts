@@ -1,6 +1,6 @@
 /**
- * A proof whose order contradicts itself, as a graph: the operations of the cycle, and an edge for each "must come
- * before" with its reason. Edges that only support those of the cycle are listed, not drawn.
+ * Builds the graph of a proof's dependency cycle: one node per operation, and one edge, with its reason, per ordering
+ * constraint. Edges that only justify the cycle's edges are listed but not drawn.
  */
 import type { Edge } from '../../checkers/core/checker.ts'
 import { drawnEdges } from './drawing.ts'
@@ -8,7 +8,7 @@ import type { Proof } from './proof.ts'
 
 export type Graph = NonNullable<ReturnType<typeof graph>>
 
-/** A larger ring cannot be read; the list of reasons can. */
+/** A larger cycle is unreadable as a graph, so the page lists its edges instead. */
 const NODES_MAX = 40
 const SUPPORT_MAX = 100
 
@@ -21,7 +21,7 @@ export const graph = ({ anomaly, operations }: Proof) => {
   const named = [...cycle.map(({ from }) => from), ...edges.flatMap(({ from, to }) => [from, to])]
   const indexes = [...new Set(named)].slice(0, NODES_MAX)
   return {
-    /** Those of the cycle first, in its order; the reasons refer to them as `T1`, `T2` … */
+    /** The cycle's operations come first, in cycle order. The reasons refer to them as `T1`, `T2` … */
     nodes: indexes.map((index, at) => {
       const operation = operations.find((one) => one.index === index)
       const name = `T${at + 1}`
@@ -31,12 +31,12 @@ export const graph = ({ anomaly, operations }: Proof) => {
       return { index, name, label: `${key === '' ? '' : `${key}: `}${f} ${value}`, outcome }
     }),
     cycle: drawnEdges(cycle, indexes),
-    /** What the cycle's edges follow from. */
+    /** Further edges that justify the cycle's edges. */
     support: drawnEdges(edges.slice(length, length + SUPPORT_MAX), indexes),
   }
 }
 
-/** How many edges, from the first one on, lead back to where it began; 0 if they do not. */
+/** Returns the length of the cycle at the start of `edges`, or 0 if the leading edges do not form one. */
 const cycleLength = (edges: readonly Edge[]): number => {
   for (let at = 0; at < edges.length; at++) {
     if (at > 0 && edges[at]!.from !== edges[at - 1]!.to) return 0

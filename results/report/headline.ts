@@ -1,6 +1,6 @@
 /**
- * The verdict in one sentence: what the system violated, and what its vendor promises. Common anomalies have a
- * sentence of their own; any other is named as the literature names it, with the checker's summary.
+ * States the verdict in one sentence: what the system violated and what its vendor promises. Common anomalies have their
+ * own sentence. The others get their name from the literature and the checker's summary.
  */
 import { ownValue } from '../../checkers/core/maps.ts'
 import { hasReason } from '../outcome.ts'
@@ -42,7 +42,7 @@ export const headline = (findings: Findings): Headline => {
   }
 }
 
-/** What a loss of acknowledged writes, or a lock that the vendor calls unsafe, leads to. */
+/** Anomalies that a best-effort vendor documents: the results of losing acknowledged writes or of an unsafe lock. */
 const DOCUMENTED_AT_BEST_EFFORT: ReadonlySet<string> = new Set([
   'lost',
   'divergence',
@@ -85,7 +85,7 @@ export const promised = ({ run }: Findings): string =>
     ? 'unknown: the history was checked against a model, not a promise'
     : `${line(run.claim.model, 60)}: ${line(run.claim.says, 300)}`
 
-/** Each anomaly in the checker's words, or what every checker concluded. */
+/** Returns the summaries of the anomalies or, if there are none, each checker's result. */
 export const found = (findings: Findings): readonly string[] => {
   const { anomalies, reasons } = findings.verdict
   if (neverStarted(findings)) return []
@@ -106,7 +106,7 @@ const FOUND_MAX = 6
 export const passed = ({ verdict }: Findings): readonly string[] =>
   passedCheckers(verdict).map((name) => `${line(name, 60)}: valid`)
 
-/** The checkers that found no violation, without those that only measure or judge the run as a whole. */
+/** Lists the checkers that passed, except those that only collect statistics or check the run's health. */
 const passedCheckers = ({ checkers }: VerdictRecord): readonly string[] =>
   Object.keys(checkers).filter(
     (name) =>
@@ -140,9 +140,9 @@ const misbehaviours: ReadonlyMap<string, string> = new Map([
   ['protocol-error', 'broke the protocol'],
 ])
 
-/** What a checker judges, and what an update of it is called. */
+/** The nouns that a headline uses for a checker's object and its updates. */
 interface Subject {
-  /** Absent: the checker judges several kinds of objects. */
+  /** Absent if the checker handles several kinds of objects. */
   readonly object?: string
   readonly updates: string
 }
@@ -159,7 +159,7 @@ const subjects: Readonly<Record<string, Subject>> = {
 const findSubject = ({ checker }: FoundAnomaly): Subject | undefined =>
   Object.hasOwn(subjects, checker) ? subjects[checker] : undefined
 
-/** The objects of workloads whose checkers judge several kinds. */
+/** The object's name by workload, for checkers that handle several kinds of objects. */
 const objects: ReadonlyMap<string, string> = new Map([
   ['register', 'register'],
   ['read-write', 'register'],
@@ -185,7 +185,7 @@ const anomalySentences: Readonly<
 const describeLoss = (anomaly: FoundAnomaly, { verdict, run }: Findings): string | undefined => {
   const { lost, acknowledged, lostUnacknowledged } = verdict.checkers[anomaly.checker]?.stats ?? {}
   if (typeof lost !== 'number') return undefined
-  // Of registers, the checker counts the keys that end with an overwritten value.
+  // For registers, `lost` counts the keys whose final value should have been overwritten.
   if (objects.get(run?.workload ?? '') === 'register')
     return `lost acknowledged writes to ${counted(lost, 'register')}`
   if (typeof acknowledged !== 'number' || lostUnacknowledged !== undefined)
@@ -224,10 +224,10 @@ const describeValid = (findings: Findings): string => {
   )
 }
 
-/** The checkers that judge the promised isolation level, and may pass anomalies that it allows. */
+/** These checkers test the promised isolation level, so they pass histories with anomalies that the level allows. */
 const ISOLATION_CHECKERS = ['list-append', 'rw-register', 'bank', 'predicate']
 
-/** What it means that a checker passed. */
+/** The headline's wording for each checker that passed. */
 const meanings: Readonly<Record<string, string>> = {
   linearizable: 'linearizable',
   sequential: 'sequential',

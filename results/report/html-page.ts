@@ -1,4 +1,4 @@
-/** An HTML page that holds its own script and style, and whose policy admits nothing else. */
+/** Builds an HTML page with an inline script and style, and a Content-Security-Policy that blocks everything else. */
 import { createHash } from 'node:crypto'
 import type { PageFiles } from './page-build.ts'
 
@@ -19,7 +19,7 @@ export const contentPolicy = (
 const hash = (code: string): string =>
   `'sha256-${createHash('sha256').update(code).digest('base64')}'`
 
-/** @param head and body are elements, one a line */
+/** `head` and `body` are lists of HTML elements, written one per line. */
 export const htmlPage = (
   title: string,
   style: string,
@@ -43,7 +43,7 @@ export const htmlPage = (
     '',
   ].join('\n')
 
-/** @throws if the code would end its element, which is a bug of the build */
+/** @throws if the code could close its `<script>` or `<style>` element, which indicates a bug in the build */
 export const inline = (code: string): string => {
   if (/<\/(script|style)|<!--/i.test(code)) throw new Error('the page’s code would end its element')
   return code

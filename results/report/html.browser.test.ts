@@ -26,7 +26,7 @@ const inked = (page: Page, id: string): Promise<number> =>
 
 describe('the report in a browser', () => {
   test.each(['light', 'dark'] as const)(
-    'of a violation shows all its parts (%s)',
+    'shows the headline, proof, charts and faults of a violation (%s)',
     async (colorScheme) => {
       const { page, complaints } = await open(sampleRun('set'), { colorScheme })
       expect(await page.title()).toMatch(/^VIOLATION · /)
@@ -64,7 +64,7 @@ describe('the report in a browser', () => {
     await page.close()
   })
 
-  test('draws the clocks of the nodes where they were sampled', async () => {
+  test('draws clock offsets if the run sampled them', async () => {
     const sample = sampleRun('register')
     const nodes = ['<b>n0</b>', 'n1', 'n2']
     const clocks = Array.from({ length: 60 }, (_, second) => ({
@@ -89,7 +89,7 @@ describe('the report in a browser', () => {
     await page.close()
   })
 
-  test('tells that the command was copied or selected', async () => {
+  test('confirms that the command was copied or selected', async () => {
     const { page, complaints } = await open(sampleRun('register'))
     await page.click('.command button')
     await expect
@@ -123,7 +123,7 @@ describe('the report in a browser', () => {
     await page.close()
   })
 
-  test('of an empty history has no complaints', async () => {
+  test('renders an empty history without browser errors', async () => {
     const { verdict } = sampleRun('set')
     const { page, complaints } = await open({ run: undefined, verdict, history: History.from([]) })
     expect(complaints).toEqual([])

@@ -11,7 +11,7 @@ import { sampleRun } from './sample.test-helper.ts'
 const set = sampleRun('set')
 
 describe('the page', () => {
-  test('admits its own scripts and styles by hash and nothing else', async () => {
+  test('has a Content-Security-Policy that allows its scripts and styles by hash', async () => {
     const html = await htmlReport(set)
     const hashOf = (code: string) => createHash('sha256').update(code).digest('base64')
     const policy = /http-equiv="Content-Security-Policy" content="([^"]*)"/.exec(html)![1]!
@@ -41,17 +41,17 @@ describe('the page', () => {
     )
   })
 
-  test('of an empty history is made all the same', async () => {
+  test('is generated for an empty history, without fault statistics', async () => {
     const empty = { run: undefined, verdict: set.verdict, history: History.from([]) }
     expect(await htmlReport(empty)).toContain('<!doctype html>')
     const figures = (input: PageInput) => pageData(input).figures.map(({ name }) => name)
     expect(figures(set)).toContain('faults installed')
-    // Nobody knows whether there were any.
+    // Without a run record, it is unknown whether there were faults.
     expect(figures(empty)).toEqual(['operations', 'ok per second'])
   })
 })
 
-test('a drawing keeps the order of all starts and ends, and what overlaps overlaps', () => {
+test('a drawing preserves the order of invocations and completions, so concurrent bars overlap', () => {
   const ms = 1e6
   const history = History.from([
     { type: 'invoke', process: 0, f: 'write', value: 1, time: 0 },

@@ -1,7 +1,7 @@
 /**
- * The report as one file that opens from `file://` anywhere, for years, without a network. Its policy admits the
- * page's own script and style, and a worker made from the file's own text. What a tested system answered is in blocks
- * of data that no parser runs, and reaches the page only as text. `page/run-data.ts` describes the page.
+ * Writes the report as one self-contained HTML file that opens from `file://` without a network. Its
+ * Content-Security-Policy allows only the page's own script, style and worker. Responses from the system under test are
+ * stored in non-executable data blocks and rendered only as text. See `page/run-data.ts` for the page's structure.
  */
 import { attachmentBlocks } from './attachments.ts'
 import { contentPolicy, htmlPage, inline } from './html-page.ts'
@@ -12,7 +12,7 @@ import { pageFiles } from './page-files.ts'
 
 export const reportPolicy = (files: PageFiles): string => contentPolicy(files, ['worker-src blob:'])
 
-/** The page of a run, which may still be running. O(events); under 40 MB for a million operations. */
+/** Renders the report of a run, which may still be in progress. O(events); under 40 MB for a million operations. */
 export const htmlReport = async (input: PageInput): Promise<string> => {
   const files = await pageFiles()
   const policy = reportPolicy(files)
@@ -30,14 +30,14 @@ export const htmlReport = async (input: PageInput): Promise<string> => {
       '<div id="page"></div>',
       `<script type="application/json" id="data">${embedded(pageData(input))}</script>`,
       `<script type="text/plain" id="worker">${inline(files.worker)}</script>`,
-      // The script comes before the blocks, so that the page shows itself while they are read, or if they are cut off.
+      // The script precedes the blocks, so that the page renders while they load, and even if the file is truncated.
       `<script>${inline(files.script)}</script>`,
       ...blocks,
     ],
   )
 }
 
-/** JSON in which no tag, comment or line separator can begin. */
+/** Serializes to JSON that is safe inside `<script>`, by escaping `<` and the Unicode line separators. */
 export const embedded = (data: unknown): string =>
   JSON.stringify(data)
     .replaceAll('<', '\\u003c')

@@ -1,35 +1,35 @@
 /**
- * The lines of a node's log that a page keeps: all of a short log; of a longer one the beginning and the end, lines
- * that sound like trouble, and what was printed around faults, changes of leader and the proofs.
+ * Selects the lines of a node's log that go into the report. A short log is kept in full. A long log keeps, in order of
+ * priority: its start and end, errors and warnings, and the lines around faults, leader changes and proofs.
  */
 import { line } from './text.ts'
 
 export interface LogLine {
   readonly node: string
-  /** Its number in the part of the log that was read, from 1. */
+  /** The 1-based line number within the part of the log that was read. */
   readonly number: number
   /** ns since the run began; absent for a line without a time. */
   readonly at?: number
   readonly text: string
-  /** Present if it sounds like trouble. */
+  /** Present if the line looks like an error or a warning. */
   readonly trouble?: true
 }
 
 export interface NodeLog {
   readonly node: string
-  /** How many lines the log has, as far as it was read. */
+  /** The number of lines that were read. */
   readonly total: number
   /** Bytes at the beginning that were not read. */
   readonly unreadBytes: number
-  /** In their order; where numbers skip, lines were left out. */
+  /** In log order. A gap in the line numbers marks omitted lines. */
   readonly lines: readonly LogLine[]
 }
 
-/** A stretch of time whose lines are kept first, ns. */
+/** A time range, in ns, whose lines have priority. */
 export type Span = readonly [from: number, to: number]
 
 export interface ExcerptOptions {
-  /** ISO 8601 wall-clock time at which the history's clock stood at zero. */
+  /** The wall-clock time, in ISO 8601, of the history's time zero. */
   readonly origin: string
   readonly spans: readonly Span[]
   readonly linesMax: number
@@ -37,15 +37,15 @@ export interface ExcerptOptions {
 
 const WIDTH_MAX = 600
 
-/** How programs mark or describe trouble. */
+/** Words and log-level markers that indicate an error or a warning. */
 const TROUBLE =
   /\b(errors?|fatal|panic\w*|fail(ed|ure|s)?|warn(ing)?|critical|exception|assert\w*|lost|refused)\b| [WEF] \| /i
 
-/** Docker writes the wall-clock time before each line, a simulation the seconds of its own clock. */
+/** Docker prefixes each line with the wall-clock time; a simulation prefixes it with simulated seconds. */
 const DOCKER_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z /
 const SIMULATED_TIME = /^(\d{1,9}\.\d{1,9}) /
 
-/** O(characters). */
+/** O(characters + lines × spans). */
 export const logExcerpt = (
   name: string,
   text: string,
@@ -68,7 +68,7 @@ export const logExcerpt = (
   return { node, total: all.length, lines }
 }
 
-/** The places of the lines to keep, in order. */
+/** Returns the indexes of the lines to keep, in ascending order. */
 const chooseLines = (
   all: readonly string[],
   times: readonly (number | undefined)[],
@@ -86,7 +86,7 @@ const chooseLines = (
   for (const isWanted of reasons) {
     const more = places.filter((place) => !kept.has(place) && isWanted(place))
     const room = Math.min(more.length, linesMax - kept.size)
-    // If there is no room for all, they are taken at equal distances.
+    // If they do not all fit, take an evenly spaced sample.
     for (let n = 0; n < room; n++) kept.add(more[Math.floor((n * more.length) / room)]!)
   }
   return [...kept].sort((a, b) => a - b)

@@ -1,6 +1,6 @@
 /**
- * Outcomes and latencies by kind of operation, read from the columns of a history. Only ok operations have a latency:
- * that of a timed-out operation is the timeout, and that of a failed one says nothing about the work.
+ * Computes outcome counts and latencies per `f`. Only ok operations count towards latency: a timed-out operation would only
+ * measure the timeout, and a failed one may have done no work.
  */
 
 import {
@@ -18,7 +18,7 @@ import { count, duration, line } from './text.ts'
 
 export type Measures = ReturnType<typeof measure>
 
-/** O(events + ok operations × log). */
+/** O(events + n log n) for n ok operations. */
 export const measure = (history: History) => {
   const { time, type, process, partner, f } = history.columns
   const { timed } = history
@@ -50,7 +50,7 @@ export const measure = (history: History) => {
     .map(({ latencies, ...counts }, id) => ({
       f: history.fs[id]!,
       ...counts,
-      /** Of the ok operations, in ms; undefined without any, or without times. */
+      /** Latency quantiles in ms. Undefined if no operation was ok or the history has no timestamps. */
       latency: timed && latencies.length > 0 ? quantiles(latencies) : undefined,
     }))
     .filter(({ ok, fail, info }) => ok + fail + info > 0)
@@ -58,7 +58,7 @@ export const measure = (history: History) => {
     kinds,
     operations: kinds.reduce((sum, { ok, fail, info }) => sum + ok + fail + info, 0),
     ok: kinds.reduce((sum, { ok }) => sum + ok, 0),
-    /** ok operations per second while clients worked: until the recovery phase, or the last event of a client. */
+    /** Throughput up to the recovery phase or, without one, up to the last client event. */
     okPerSecond: timed && last > first ? done / ((last - first) / 1e9) : 0,
     /** Time of the last event of a client or of the nemesis. */
     endNs: history.length === 0 ? 0 : time[history.length - 1]!,
@@ -82,7 +82,7 @@ export const kindRows = ({ kinds }: Measures): readonly (readonly string[])[] =>
       : [duration(latency.p50), duration(latency.p99), duration(latency.max)]),
   ])
 
-/** The numbers that Maelstrom's users aim for, as far as they were measured. */
+/** Returns the performance figures that Maelstrom users optimize, where they were measured. */
 export const performanceFacts = ({ checkers }: VerdictRecord) => {
   const stats = checkers.performance?.stats ?? {}
   const stable = ['p50', 'p99', 'max'].map(

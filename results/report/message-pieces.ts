@@ -1,4 +1,4 @@
-/** Cuts the log of messages into pieces, so that a page reads only those that it shows. */
+/** Splits the message log into pieces, so that the page inflates only the pieces that it shows. */
 import { join } from 'node:path'
 import { listRegular, readRegular } from '../regular-file.ts'
 import { attempt } from '../store.ts'
@@ -7,7 +7,7 @@ import { MESSAGE_LOG } from './message-lines.ts'
 export interface MessagePiece {
   /** The time of its first line, ns. */
   readonly fromNs: number
-  /** Whole lines. */
+  /** Always ends at a line boundary. */
   readonly bytes: Uint8Array
 }
 

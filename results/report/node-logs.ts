@@ -1,4 +1,4 @@
-/** Reads what the nodes of a run printed, as far as a page keeps it. */
+/** Reads a run's node logs and selects the excerpts for the report. */
 
 import { basename, join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -10,10 +10,10 @@ import { type LogLine, logExcerpt, type NodeLog, type Span } from './log-excerpt
 import { MESSAGE_LOG } from './message-lines.ts'
 import { readRunEvents } from './run-events.ts'
 
-/** Of a longer log only the end is read; bytes. */
+/** Only this many bytes are read, from the end of each log. */
 const READ_MAX = 16 * 2 ** 20
 const LINES_MAX = 2000
-/** Of all nodes together. */
+/** The limit for all nodes combined. */
 const ALL_LINES_MAX = 20_000
 
 /** The logs in a run's `logs` folder; none if there is no such folder. O(bytes read). @throws StoreError */
@@ -37,7 +37,7 @@ const PROOFS_MAX = 12
 const OPS_MAX = 40
 const NEAR_NS = 2e9
 
-/** The time around the ends of faults, changes of leader, and the operations of the proofs. */
+/** Returns the time ranges around each fault's start and end, each leader change, and each operation of a proof. */
 export const worthReading = (history: History, { anomalies }: VerdictRecord): readonly Span[] => {
   const { faults, leaderChanges } = readRunEvents(history)
   const proven = new Set(anomalies.slice(0, PROOFS_MAX).flatMap(({ ops }) => ops.slice(0, OPS_MAX)))

@@ -19,7 +19,7 @@ describe('clock offsets', () => {
     expect(clockOffsets(History.from([]), 10)).toBeUndefined()
   })
 
-  test('are one series a node, with gaps where it did not run', () => {
+  test('form one series per node, with null for missing samples', () => {
     expect(clockOffsets(history([{ n2: 0, n1: 0 }, { n1: 5000 }, { n1: 0, n2: -3 }]), 10)).toEqual({
       x: [0, 1, 2],
       nodes: [
@@ -29,14 +29,14 @@ describe('clock offsets', () => {
     })
   })
 
-  test('keep the worst of neighbours in a long run', () => {
+  test('keep the largest offset when a long run is downsampled', () => {
     const samples = Array.from({ length: 100 }, (_, at) => ({ n1: at === 42 ? -9000 : 1 }))
     const { x, nodes } = clockOffsets(history(samples), 10)!
     expect(x).toHaveLength(10)
     expect(nodes[0]!.values.filter((ms) => ms === -9000)).toHaveLength(1)
   })
 
-  test('leave out what has the wrong shape', () => {
+  test('ignore malformed samples', () => {
     expect(clockOffsets(history([null, 'x', { n1: 'late' }]), 10)).toEqual({
       x: [2],
       nodes: [{ name: 'n1', values: [null] }],

@@ -22,7 +22,7 @@ const read = (at: number, node: string, value: unknown, key?: string): EventInpu
   ]
 }
 
-test('each node has a line of what its reads showed, over all keys', () => {
+test('the series of a node sums the sizes of its latest reads over all keys', () => {
   const history = History.from([
     ...read(1, 'n1', [1, 2], 'a'),
     ...read(2, 'n2', [1], 'a'),
@@ -38,7 +38,7 @@ test('each node has a line of what its reads showed, over all keys', () => {
   ])
 })
 
-test('when the updates were over, and when the replicas agreed, stand beside it', () => {
+test('the series records when updates stopped and when the replicas converged', () => {
   const add: EventInput[] = [
     { type: 'invoke', process: 0, f: 'add', value: 1, time: 0 },
     { type: 'ok', process: 0, f: 'add', value: 1, time: 5e8 },
@@ -47,14 +47,14 @@ test('when the updates were over, and when the replicas agreed, stand beside it'
   expect(convergence(history, verdict, 100)).toMatchObject({ restS: 0.5, agreedS: 0.75 })
 })
 
-test('a long run keeps few moments, its last among them', () => {
+test('a long run is downsampled but keeps its last read', () => {
   const events = Array.from({ length: 1000 }, (_, at) => read(at, `n${at % 2}`, Array(at).fill(0)))
   const { x, nodes } = convergence(History.from(events.flat()), verdict, 100)!
   expect(x.length).toBeLessThanOrEqual(101)
   expect(nodes[1]!.values.at(-1)).toBe(999)
 })
 
-test('reads of one node, or of no lists, show no convergence', () => {
+test('there is no series if only one node was read or reads do not return lists', () => {
   expect(convergence(History.from(read(1, 'n1', [1])), verdict, 10)).toBeUndefined()
   const registers = History.from([...read(1, 'n1', 5), ...read(2, 'n2', 5)])
   expect(convergence(registers, verdict, 10)).toBeUndefined()

@@ -1,6 +1,6 @@
 /**
- * Series with a value for each node over time, few enough points for a page however long the run was: how wrong the
- * clocks were, and how many elements the reads of each replica showed.
+ * Per-node time series for the charts: clock offsets, and the number of elements that each replica's reads returned. They
+ * are downsampled, so their size does not depend on the length of the run.
  */
 
 import { type History, NEMESIS, OK } from '../../checkers/core/history/history.ts'
@@ -12,7 +12,7 @@ import { line } from './text.ts'
 export interface NodeSeries {
   /** s since the run began. */
   readonly x: readonly number[]
-  /** A value for each moment; null if unknown. */
+  /** One value per entry of `x`; null if unknown. */
   readonly nodes: readonly { readonly name: string; readonly values: readonly (number | null)[] }[]
 }
 
@@ -21,8 +21,8 @@ const NODES_MAX = 12
 const toSeconds = (ns: number): number => Number((ns / 1e9).toFixed(3))
 
 /**
- * How far each node's clock was ahead, ms; undefined if no clock was sampled. Of neighbouring samples the worst is
- * kept, so that at most `limit` remain.
+ * Returns each node's clock offset in ms, or undefined if no clock was sampled. Downsamples to at most `limit` points,
+ * keeping the largest offset (by magnitude) of each group of samples.
  */
 export const clockOffsets = (history: History, limit: number): NodeSeries | undefined => {
   const samples = readObservations(history).flatMap((one) =>
@@ -52,15 +52,15 @@ const furthest = (values: readonly unknown[]): number | null =>
     .reduce<number | null>((most, ms) => (Math.abs(ms) >= Math.abs(most ?? 0) ? ms : most), null)
 
 export interface Convergence extends NodeSeries {
-  /** When the last update or fault was over, s. */
+  /** When the last update or fault ended, in seconds. */
   readonly restS?: number
-  /** When the last read that did not show the final state began, s; known to the checker `eventual`. */
+  /** When the last read that missed the final state began, in seconds. Comes from the `eventual` checker. */
   readonly agreedS?: number
 }
 
 /**
- * How many elements the reads of each node had shown by then, over all keys. Undefined if reads do not return lists
- * or sets of updates, or if only one node was read. O(events).
+ * Plots, per node, the size of its latest read of each key, summed over the keys. Undefined if reads do not return lists of
+ * elements or updates, or if only one node was read.
  */
 export const convergence = (
   history: History,

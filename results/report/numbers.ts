@@ -1,8 +1,6 @@
 /** Arithmetic that reports and their pages share. */
 
-/**
- * The first place from `low` up to `high` of a sorted column whose number is at least `wanted`, or `high`. O(log n).
- */
+/** Binary search: returns the first index in [low, high) whose value is at least `wanted`, or `high` if there is none. */
 export const lowerBound = (
   column: Float64Array,
   wanted: number,
@@ -18,7 +16,7 @@ export const lowerBound = (
   return first
 }
 
-/** The smallest of 1, 2 or 5 × 10ⁿ that is at least `least`: a step that people can read off an axis. */
+/** Rounds up to 1, 2 or 5 × 10ⁿ, which makes a readable step for an axis. */
 export const roundStep = (least: number): number => {
   const power = 10 ** Math.floor(Math.log10(least))
   const step = [1, 2, 5, 10].find((one) => one * power >= least * (1 - 1e-9)) ?? 10

@@ -7,7 +7,7 @@ import { buildPage, cachedPage } from './page-build.ts'
 const folder = mkdtempSync(join(tmpdir(), 'schism-build-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-test('a page is bundled into a script, a style and a worker, and again when a source changed', async () => {
+test('a page is bundled into a script, a style and a worker, and rebuilt when a source changes', async () => {
   const [sources, cache] = [join(folder, 'page'), join(folder, 'cache')]
   mkdirSync(sources)
   const write = (name: string, text: string) => writeFileSync(join(sources, name), text)
@@ -25,7 +25,7 @@ test('a page is bundled into a script, a style and a worker, and again when a so
   const second = await cachedPage(sources, cache)
   expect(second.script).toContain('second')
   expect(second.worker).toContain('second')
-  // One build of a folder is kept, whole.
+  // The cache holds one file per source folder and no temporary files.
   expect(readdirSync(cache)).toHaveLength(1)
 })
 

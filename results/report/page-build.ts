@@ -1,7 +1,7 @@
 /**
- * Bundles a page's sources into one script, one style and one worker script, which a report holds whole. `npm run
- * build` does so once, and an installed schism never does. From the sources, the first report makes a bundle and
- * keeps it with the hashes of its inputs.
+ * Bundles a page's sources into one script, one style sheet and one worker script, which each report inlines. `npm run
+ * build` does this once, so an installed schism never bundles. When schism runs from source, the first report builds the
+ * bundle and caches it with the hashes of its inputs.
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Rolldown } from 'vite'
 import { replaceFile } from '../platform.ts'
 
-/** Classic scripts, which share no names. */
+/** The scripts are classic scripts, not modules, and share no globals. */
 export interface PageFiles {
   readonly script: string
   /** Empty for a page without a worker. */
@@ -35,7 +35,7 @@ interface Build {
 /** Bundles the page whose sources are in a folder. Takes about a second. */
 export const buildPage = async (sources: string): Promise<PageFiles> => (await build(sources)).files
 
-/** The same, kept in a folder until one of the sources changes. */
+/** Like `buildPage`, but caches the bundle in `cache` until a source file changes. */
 export const cachedPage = async (sources: string, cache: string): Promise<PageFiles> => {
   const name = createHash('sha256').update(resolve(sources)).digest('hex').slice(0, 16)
   const path = join(cache, `${name}.json`)
@@ -91,7 +91,10 @@ const bundle = async (sources: string, entry: string) => {
   }
 }
 
-/** A comment with the licence of each package in a bundle. Reports travel alone, so the script itself must carry them. */
+/**
+ * Returns a comment with the licence of each bundled package. Reports are shared as single files, so they must include
+ * them.
+ */
 const quoteLicences = async (inputs: readonly string[]): Promise<string> => {
   const folders = inputs.flatMap((path) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [])
   const comments = [...new Set(folders)].toSorted().map(async (folder) => {
@@ -99,13 +102,13 @@ const quoteLicences = async (inputs: readonly string[]): Promise<string> => {
     if (file === undefined) throw new Error(`${folder} cannot be bundled: it has no licence file`)
     const { name, version } = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
     const text = await readFile(join(folder, file), 'utf8')
-    // Browsers change line ends before they compare a script with its hash.
+    // Browsers normalize line endings before they hash a script, so a CR would break the policy's hash.
     return `\n/*! ${name} ${version}\n\n${text.replaceAll('\r', '').replaceAll('*/', '* /')}*/`
   })
   return (await Promise.all(comments)).join('')
 }
 
-/** By path; the hash of a file that is gone is empty. */
+/** Maps each path to its file's hash, or to the empty string if the file cannot be read. */
 const hashFiles = async (paths: readonly string[]): Promise<Build['inputs']> => {
   const hashes = paths.map(async (path) => {
     const content = await readFile(path).catch(() => undefined)

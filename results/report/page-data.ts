@@ -1,6 +1,6 @@
 /**
- * All that the page shows except the history itself. Texts are ready to read and bounded, so the page decides nothing
- * about runs and stays small however large the run is.
+ * Everything that the page shows except the history itself. Strings are preformatted and bounded, so the page does not
+ * interpret runs and this data stays small for any run.
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
@@ -21,18 +21,18 @@ import { count, duration, line } from './text.ts'
 
 export type PageData = ReturnType<typeof pageData>
 
-/** What the timeline and the charts show around the operations. */
+/** The context of the operations on the timeline and charts: faults, leaders, phases and violations. */
 export type TimelineData = ReturnType<typeof timelineData>
 
 export interface PageInput {
   readonly run: RunRecord | undefined
   readonly verdict: VerdictRecord
   readonly history: History
-  /** What the nodes printed, if it was kept. */
+  /** Excerpts of the node logs, if the run saved them. */
   readonly logs?: readonly NodeLog[]
-  /** The log of messages, if schism was the network. */
+  /** The message log, if schism routed the messages between the nodes. */
   readonly messages?: readonly MessagePiece[]
-  /** For a run in the deterministic machine: `npx schism replay …`, and what `--branch` has found. */
+  /** For a run in the deterministic VM: the `npx schism replay …` command, and the results of `--branch`. */
   readonly replayCommand?: string
   readonly branches?: BranchesRecord
 }
@@ -58,7 +58,7 @@ export const pageData = (input: PageInput) => {
       says: line(describeBranches(branches), 400),
       moments: branches.moments.slice(0, POINTS_MAX),
     },
-    /** Whether the run failed before any client did anything: then there is nothing to draw. */
+    /** Whether the run failed before its first client operation, which leaves nothing to draw. */
     neverStarted: !hasStarted,
     figures: hasStarted ? figures(findings) : [],
     timeline: timelineData(history, findings),
@@ -70,9 +70,9 @@ export const pageData = (input: PageInput) => {
     fates: fatePlot(history, verdict),
     kinds: { heads: kindHeads, rows: kindRows(findings.measures).slice(0, KINDS_MAX) },
     errors: groupErrors(history).slice(0, ERRORS_MAX),
-    /** What is kept of the nodes' logs; the lines are in the attachment `logs`. */
+    /** Metadata of the node logs. The lines themselves are in the `logs` attachment. */
     logs: logs.map(({ lines, ...log }) => log),
-    /** Whether the logs have the clock of the operations; if not, they may differ by a second or two. */
+    /** Whether the logs and the operations share a clock. If not, their times may differ by a second or two. */
     logsAligned: run?.clockOrigin !== undefined || run?.environment.cluster !== undefined,
     /** When each piece of the attachment `messages` begins, ns. */
     messages: messages.map(({ fromNs }) => fromNs),
@@ -120,22 +120,22 @@ const timelineData = (history: History, { run, verdict, ...findings }: Findings)
     phases,
     operations,
     endNs,
-    /** When clients started: a cluster may take minutes to come up. A difference that nobody would see is left out. */
+    /** The time of the first operation, since a cluster may take minutes to start; 0 if that is within the run's first 1 %. */
     startNs: startNs < endNs / 100 ? 0 : startNs,
     nodes: [...new Set([...members, ...others.toSorted()])].slice(0, NODES_MAX),
-    /** How many threads the clients had, if known: a process without an answer is replaced by one of the same thread. */
+    /** The number of client threads, if known. After an info, a thread continues as a new process. */
     threads: run?.concurrency,
     /** Some operations of each violation, by the `index` of their invocations. */
     violations: verdict.anomalies.slice(0, VIOLATIONS_MAX).map(({ type, ops }) => ({
       type: line(type, 60),
       ops: ops.slice(0, VIOLATION_OPS_MAX),
     })),
-    /** The states before and after operations, as far as the checker knows them. */
+    /** The model's state before and after each operation, where the checker recorded it. */
     states: verdict.witness?.valid === false ? knownStates(verdict.witness.partial) : [],
   }
 }
 
-/** The state after an operation of an order is the one before the next operation. */
+/** In a linearization, the state after one operation is the state before the next. */
 const knownStates = ({ ops, states }: LongestPrefix) =>
   ops.slice(ops.length - states.length).map((op, at) => ({
     op,

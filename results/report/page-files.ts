@@ -1,7 +1,4 @@
-/**
- * Where the page's code comes from: files beside this one where schism was built, or a bundle made of the
- * sources where it runs from them, as its tests do.
- */
+/** Loads the page's code: prebuilt files in a built schism, or a cached bundle when running from source, as tests do. */
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -12,7 +9,7 @@ const cache = join(import.meta.dirname, '../../node_modules/.cache/schism-page')
 
 const known = new Map<string, Promise<PageFiles>>()
 
-/** The script, style and worker script of a page, the report's if absent; read or made once. */
+/** Returns a page's script, style and worker script, memoized by folder. The default is the report page. */
 export const pageFiles = (folder = report): Promise<PageFiles> => {
   const files = known.get(folder) ?? found(folder)
   known.set(folder, files)

@@ -54,7 +54,7 @@ const anomalyOf = (verdict: Verdict): Anomaly => {
 }
 
 describe('a cycle', () => {
-  test('is a graph of its edges in their order; what they follow from is told beside it', () => {
+  test('becomes a graph with its edges in order and the supporting edges listed separately', () => {
     const edges = [edge(0, 2), edge(2, 4, 'wr'), edge(4, 0, 'rw'), edge(0, 4, 'process')]
     const { graph, order } = proofsOf(three, { ops: [0, 2, 4], edges }).proofs[0]!
     expect(graph!.nodes.map(({ index, name }) => [name, index])).toEqual([
@@ -75,7 +75,7 @@ describe('a cycle', () => {
     expect(order).toEqual([])
   })
 
-  test('is none where the edges do not lead back: then the reasons are told in order', () => {
+  test('is not drawn if the edges do not close, and their reasons are listed instead', () => {
     const { graph, order, drawing } = proofsOf(three, {
       ops: [0, 4],
       edges: [edge(0, 4, 'process')],
@@ -93,7 +93,7 @@ describe('a cycle', () => {
   })
 })
 
-test('the drawing has real-time order between processes, without what others imply, and what cannot be', () => {
+test('the drawing omits transitive real-time edges and marks the contradicting operation', () => {
   const others = timed([0, 1, 2].flatMap((process) => call(process, 'write', process)))
   const { drawing } = proofsOf(others, { type: 'stale-read', ops: [0, 2, 4] }).proofs[0]!
   expect(drawing!.before).toEqual([
@@ -103,8 +103,8 @@ test('the drawing has real-time order between processes, without what others imp
   expect(drawing!.bars.map(({ contradicts }) => contradicts)).toEqual([false, false, true])
 })
 
-describe('what the checkers of orders find', () => {
-  /** Each writes one register and does not see the other's write: "store buffering". */
+describe('the proof of a violation', () => {
+  /** Store buffering: each process writes one register and misses the other process's write. */
   const buffering = timed(
     [0, 1].flatMap((process) => [
       ...keyed(process, 'write', `r${process}`, 1),
@@ -112,14 +112,14 @@ describe('what the checkers of orders find', () => {
     ]),
   )
 
-  test('against sequential consistency is a graph whose edges lead back', () => {
+  test('of sequential consistency is drawn as a closed cycle', () => {
     const found = sequential.check(buffering, unlimited)
     const { graph } = proofsOf(buffering, anomalyOf(found)).proofs[0]!
     expect(graph!.cycle.length).toBeGreaterThan(1)
     expect(graph!.cycle.at(-1)!.to).toBe(graph!.cycle[0]!.from)
   })
 
-  test('against causal consistency has its reasons, on a graph or in order', () => {
+  test('of causal consistency shows its edges, as a graph or as a list', () => {
     const history = timed([
       ...keyed(0, 'write', 'x', 1),
       ...keyed(1, 'read', 'x', 1),
@@ -133,7 +133,7 @@ describe('what the checkers of orders find', () => {
   })
 })
 
-test('a partial order has the states, the operation without a place, and what else had begun', () => {
+test('the linearizable prefix shows its states, the stuck operation and the pending ones', () => {
   const history = timed([
     ...call(0, 'write', 1),
     { type: 'invoke', process: 5, f: 'write', value: 7 },
@@ -158,7 +158,7 @@ test('a partial order has the states, the operation without a place, and what el
 })
 
 describe('sessions', () => {
-  test('are those of processes with several operations of a proof that rests on their order', () => {
+  test('are shown for processes with several operations in a proof that uses process order', () => {
     const history = timed([
       ...call(0, 'write', 1),
       ...call(1, 'read', null, 1),
@@ -182,7 +182,7 @@ describe('sessions', () => {
     ])
   })
 
-  test('leave out what is far from the proof in a long session, and say so', () => {
+  test('omit operations far from the proof, and count them', () => {
     const history = timed(Array.from({ length: 200 }, (_, n) => call(0, 'write', n)).flat())
     const proof = { ops: [0, 398], edges: [edge(0, 398, 'process')] }
     const [session] = proofsOf(history, proof).proofs[0]!.sessions

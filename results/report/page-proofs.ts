@@ -1,7 +1,6 @@
 /**
- * The proofs as the page shows them: each with its operations in a table and in a drawing, its cycle as a graph, the
- * sessions that it is about, and the faults around it; then the longest order of the operations, and the consistency
- * levels.
+ * Prepares the proofs for the page. Each has a table and a drawing of its operations, a graph of its cycle, the sessions
+ * involved, and the faults around it. Also prepares the longest linearizable prefix and the consistency levels.
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
@@ -34,7 +33,7 @@ export const pageProofs = (
   return {
     proofs: anomalies.slice(0, PROOFS_MAX).map(view),
     partial: partial && partialView(history, partial),
-    /** The consistency levels of a history of registers, with a proof for each of the weakest levels that it breaks. */
+    /** For a register history: the levels that it satisfies and violates, with proofs for the weakest violated ones. */
     placement: placement && {
       strongest: line(placement.strongest),
       weakestBroken: line(placement.weakestBroken),
@@ -46,7 +45,7 @@ export const pageProofs = (
   }
 }
 
-/** @param stuck the `index` of the operation that no order explains, if known */
+/** @param stuck the `index` of the operation that cannot be linearized, if known */
 const pageProof = (
   history: History,
   anomaly: FoundAnomaly,
@@ -67,7 +66,7 @@ const pageProof = (
     /** The checker that found it. */
     checker: line(anomaly.checker, 60),
     summary: line(anomaly.summary, 2000),
-    /** How many of its operations are shown; empty if all are. */
+    /** A note on how many operations are shown; empty if all are. */
     more:
       total > operations.length
         ? `${operations.length} of ${count(total)} operations are shown`
@@ -75,13 +74,13 @@ const pageProof = (
     operations,
     digits,
     graph: cycle,
-    /** In the deterministic machine: for each operation, the command that stops the machine at its invocation. */
+    /** For a run in the deterministic VM: per operation, the command that replays the run up to its invocation. */
     stopCommands: replayCommand
       ? operations.map(({ index }) => `${replayCommand} --stop-at event:${index}`)
       : [],
     // The graph shows the edges of a cycle better.
     drawing: drawn && cycle ? { ...drawn, edges: [] } : drawn,
-    /** The reasons of an order without a cycle. */
+    /** The reason for each edge, if there is no graph to show them. */
     order:
       cycle === undefined
         ? edges
@@ -93,7 +92,7 @@ const pageProof = (
       .map((step) => ({ text: line(step.trimStart(), 1000), indent: indentOf(step) })),
     sessions: sessionViews(history, found),
     elements: elements.slice(0, ELEMENTS_MAX).map((element) => line(String(element), 60)),
-    /** Faults between the first and the last operation, or that there was none; and changes of leader. */
+    /** The faults and leader changes during the proof, or a note that no fault was active. */
     context: {
       heading: quiet ?? (faults.length > 0 ? heading : ''),
       texts: [

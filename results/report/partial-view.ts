@@ -1,6 +1,6 @@
 /**
- * The longest order of a key's operations that a checker found: the last operations with the state after each, the
- * operation that cannot follow, and the others that had begun by then.
+ * Prepares the longest linearizable prefix that the checker found for a key: its last operations with the state after each,
+ * the operation that cannot be linearized, and the other pending operations.
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
@@ -13,7 +13,7 @@ const STEPS_MAX = 60
 const PENDING_MAX = 40
 const WIDTH = 120
 
-/** Undefined if the history does not have the operation that is stuck. */
+/** Returns undefined if `partial.stuck` is not an operation of the history. */
 export const partialView = (history: History, partial: LongestPrefix) => {
   const view = (index: number): readonly OperationView[] => {
     const operation = operationAt(history, index)
@@ -27,15 +27,15 @@ export const partialView = (history: History, partial: LongestPrefix) => {
   return {
     /** Empty for an object without keys. */
     key: partial.key === undefined ? '' : line(String(partial.key), 60),
-    /** How many operations come in the order before those shown. */
+    /** How many operations of the prefix precede the ones shown. */
     before: (partial.before ?? 0) + ops.length - order.length,
-    // The states are those after the last operations.
+    // `states` covers only the end of the prefix, so align the two lists at their ends.
     steps: order.flatMap((index, at) => {
       const state = line(states[states.length - order.length + at] ?? '', WIDTH)
       return view(index).map((operation) => ({ operation, state }))
     }),
     stuck,
-    /** Some of the operations that had begun by then and have no place in the order either. */
+    /** Up to `PENDING_MAX` other operations that had been invoked but are not in the prefix. */
     pending: others.slice(0, PENDING_MAX).flatMap(view),
     pendingTotal: others.length,
   }

@@ -5,7 +5,7 @@ import { sampleRun } from './sample.test-helper.ts'
 
 const { run } = sampleRun('set')
 
-test('every way to begin and to end an episode is told in words', () => {
+test('the start and end triggers of episodes are described in words', () => {
   const planned = schedule.parse({
     quiet: [{ at: 1, for: 2 }],
     episodes: [
@@ -38,12 +38,12 @@ test('every way to begin and to end an episode is told in words', () => {
   expect(more).toEqual(['no faults for 2 s from 1 s on', 'clients make 1 planned call'])
 })
 
-test('a history from elsewhere has no plan, no settings and no environment', () => {
+test('an imported history has no plan, settings or environment', () => {
   expect(planView(undefined)).toBeUndefined()
   expect([...settings(undefined), ...environment(undefined)]).toEqual([])
 })
 
-test('settings and environment are printable whatever a run says of itself', () => {
+test('control characters in settings and environment are escaped', () => {
   const odd = { ...run, system: 'a\u202eb', environment: { 'x\n': '\u0000' } }
   for (const { name, text } of [...settings(odd), ...environment(odd)])
     expect(`${name} ${text}`).toMatch(/^[^\p{C}]*$/u)

@@ -1,4 +1,4 @@
-/** The run as it was planned: its fault schedule in words, its settings, and the environment. */
+/** Describes a run's configuration for the page: its fault schedule, settings and environment. */
 import type { RunRecord } from '../run.ts'
 import type { Trigger } from '../schedule.ts'
 import { count, counted, line, shown } from './text.ts'
@@ -81,7 +81,7 @@ export const settings = (run: RunRecord | undefined): readonly Fact[] => {
   })
 }
 
-/** Versions and machine. */
+/** Software versions and details of the host. */
 export const environment = (run: RunRecord | undefined): readonly Fact[] =>
   printable(run?.environment ?? {})
 

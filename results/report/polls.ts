@@ -1,4 +1,4 @@
-/** Polls of logs in proofs. Their values are so deeply nested that the usual short form would show no message. */
+/** Formats the polls of Kafka-style logs in proofs. Their values nest so deeply that `shown` would elide every message. */
 import type { Operation } from '../../checkers/core/history/history.ts'
 import { shown } from './text.ts'
 
@@ -18,7 +18,7 @@ const listKeys = ({ invoke, completion }: Operation): readonly string[] => {
   return f === 'send' ? [String(key)] : Object.keys(readPoll(completion?.value) ?? {})
 }
 
-/** A poll may return many keys. This keeps those that the sends and the other polls of a proof are about. */
+/** A poll may return many keys. This keeps only the keys that all sends and non-empty polls of the proof share. */
 export const narrowPolls = (operations: readonly Operation[]): readonly Operation[] => {
   const [first = [], ...others] = operations.map(listKeys).filter(({ length }) => length > 0)
   const common = first.filter((key) => others.every((keys) => keys.includes(key)))

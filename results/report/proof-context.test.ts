@@ -30,7 +30,7 @@ const historyOf = (...events: readonly EventInput[]): History =>
   )
 const phase = { kind: 'phase', phase: 'main' }
 
-/** What each report says of the faults of a loss: the console, the page, and the reports of CI. */
+/** Returns the text about the faults around a lost write from the console, the page and the CI reports. */
 const told = (history: History, ops = indexesOf(history)): readonly string[] => {
   const anomaly = { checker: 'set', type: 'lost', summary: '7 is lost', ops }
   const verdict: VerdictRecord = {
@@ -81,7 +81,7 @@ test('every report says that no fault was active, and when the last one ended', 
     )
 })
 
-test('a proof without operations and a history without a record of faults say nothing of any', () => {
+test('faults are not mentioned if the proof has no operations or the history records no faults', () => {
   const adds = operation(1, 2, 'add', 7)
   for (const text of [...told(historyOf(...adds), []), ...told(History.from(adds))])
     expect(text).not.toMatch(/faults between|no fault was/)

@@ -1,6 +1,6 @@
 /**
- * The faults and changes of leader between the first and the last operation of a proof, in the words that every
- * report uses: console, page, JUnit, Markdown summary and annotations.
+ * Describes the faults and leader changes between a proof's first and last operation. The console, the page, JUnit, the
+ * Markdown summary and CI annotations all use this wording.
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
@@ -31,10 +31,10 @@ export const proofContext = (
   }
 }
 
-/** A verdict for places with room for a line or two: JUnit, annotations, the Markdown summary. */
+/** A one- or two-line summary of a verdict, for JUnit, CI annotations and the Markdown summary. */
 export interface Briefly {
   readonly says: string
-  /** The faults around its first proof, or that there was none. */
+  /** The faults during the first proof, or a note that none was active. */
   readonly proofFaults?: string
 }
 

@@ -1,6 +1,6 @@
 /**
- * The operations that prove an anomaly, found by the `index` values that the checker named, with the faults and
- * changes of leader around them: what a person needs to verify the claim by hand.
+ * Looks up the operations that prove an anomaly, by the `index` values that the checker reported, and the faults and leader
+ * changes around them. This is enough to verify the violation by hand.
  */
 import type { History, Operation } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly } from '../run.ts'
@@ -14,11 +14,11 @@ export type OperationView = ReturnType<typeof operationView>
 
 export type Proof = ReturnType<typeof proof>
 
-/** How far the effects of a failover reach before and after an operation. */
+/** Leader changes this long before or after a proof count as related to it. */
 const BEFORE_NS = 2e9
 const AFTER_NS = 5e9
 
-/** Resolves an anomaly. `limit` bounds the operations kept, `width` the characters of a value. */
+/** Builds an anomaly's proof with at most `limit` operations and about `width` characters per value. */
 export const proof = (
   history: History,
   anomaly: FoundAnomaly,
@@ -38,26 +38,26 @@ export const proof = (
     ...moment,
     ...all.map(({ invoke, completion }) => completion?.time ?? invoke.time),
   )
-  // All faults between the invocation of the first operation and the completion of the last: the fault that loses a
-  // write often begins after the write is acknowledged, and is healed before the next read.
+  // Include every fault from the first invocation to the last completion. The fault that loses a write often starts after
+  // the write is acknowledged and heals before the next read.
   const active = events.faults.filter(({ fromNs, toNs }) => fromNs <= last && toNs >= first)
   const isQuiet = active.length === 0 && all.length + moment.length > 0
   return {
     anomaly,
     /** In the order of their invocations; if there are too many, the first ones and the last. */
     operations,
-    /** Decimal places of seconds that tell all their starts and ends apart. */
+    /** The number of decimals needed to tell the operations' start and end times apart. */
     digits: digitsFor(operations),
-    /** False if the times of the operations are only their places in a guessed order. */
+    /** False if the operations' times are only positions in a guessed order. */
     hasRealTime: history.hasRealTime,
     /** How many operations the checker named. */
     total: all.length,
-    /** From the first of these faults or operations to the last operation, ns. */
+    /** From the earliest active fault or operation to the end of the last operation, in ns. */
     span: [Math.min(first, ...active.map(({ fromNs }) => fromNs)), last] as const,
     active,
     /** If none was active: the last fault before the first operation. */
     lastBefore: isQuiet ? events.faults.findLast(({ toNs }) => toNs < first) : undefined,
-    /** Changes of leader in the same time, during those faults, or shortly before or after. */
+    /** Leader changes during or near the proof or its active faults. */
     leaderChanges: events.leaderChanges.filter(
       ({ timeNs }) =>
         (first - BEFORE_NS <= timeNs && timeNs <= last + AFTER_NS) ||
@@ -81,7 +81,7 @@ export const operationAt = (history: History, index: number): Operation | undefi
   return type === 'invoke' && process !== 'nemesis' ? history.operation(place) : undefined
 }
 
-/** An operation with its value in about `width` characters. */
+/** Formats an operation, truncating its value to about `width` characters. */
 export const operationView = ({ invoke, completion, outcome }: Operation, width: number) => ({
   index: invoke.index,
   process: invoke.process as number,
@@ -112,7 +112,7 @@ export const operationCells = (
   toNs === undefined ? 'never' : duration((toNs - fromNs) / 1e6),
 ]
 
-/** A value; a transaction as its micro-operations: `append x 1 · r y [1]`. */
+/** Formats a value. A transaction is shown as its micro-operations: `append x 1 · r y [1]`. */
 const valueText = (value: unknown, width: number): string => {
   const poll = formatPoll(value)
   if (poll !== undefined) return line(poll, width)
@@ -127,7 +127,7 @@ const valueText = (value: unknown, width: number): string => {
   return line(steps.join(' · '), width)
 }
 
-/** Also Elle's `["delete", key]` and `["rp", predicate, rows]`. */
+/** Accepts `[f, key, value]`, and also Elle's `["delete", key]` and `["rp", predicate, rows]`. */
 const isMicroOperation = (step: unknown): step is [string, unknown, unknown] =>
   Array.isArray(step) &&
   step.length === (step[0] === 'delete' ? 2 : 3) &&

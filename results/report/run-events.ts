@@ -1,6 +1,6 @@
 /**
- * What happened to the cluster during a run, read from the history's fault ledger: faults, changes of leader, phases.
- * A history may come from another tool, so fields of the wrong type count as absent.
+ * Reads cluster events from a history's nemesis entries: faults, leader changes and phases. A history may come from another
+ * tool, so fields of the wrong type count as absent.
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import {
@@ -15,12 +15,12 @@ import { counted, line, seconds, shown } from './text.ts'
 /** One fault as reports show it. Texts are printable lines; times are ns since the run began. */
 export type FaultView = ReturnType<typeof faultView>
 
-/** A node leads that did not lead before. */
+/** A node claims leadership that was not among the previous leaders. */
 export interface LeaderChange {
   readonly timeNs: number
   readonly from: readonly string[]
   readonly to: readonly string[]
-  /** The fault in force at that time: `partition #2 (n1)`. */
+  /** The fault that was active at that time: `partition #2 (n1)`. */
   readonly during: string | undefined
 }
 
@@ -30,7 +30,7 @@ export interface RunEvents {
   readonly faults: readonly FaultView[]
   /** Planned faults that never began, because their trigger did not occur. */
   readonly skipped: readonly { readonly name: string; readonly reason: string }[]
-  /** Which nodes said that they lead, from each moment on; empty if the system does not report its leader. */
+  /** The nodes that claimed leadership from each time on. Empty if the system does not report its leader. */
   readonly leaders: readonly { readonly timeNs: number; readonly leaders: readonly string[] }[]
   readonly leaderChanges: readonly LeaderChange[]
   readonly phases: readonly { readonly timeNs: number; readonly phase: string }[]
@@ -88,7 +88,7 @@ export const describeFault = ({ name, targets, planned, fromNs, healedNs }: Faul
   return healedNs === undefined ? `${from} s, never healed` : `${from} to ${seconds(healedNs, 1)} s`
 }
 
-/** `partition #2`: people count from one, the ledger from zero. */
+/** `partition #2`. Reports number episodes from 1; the history numbers them from 0. */
 const faultName = (fault: string, episode: number): string =>
   `${line(fault, 40)} #${Number(episode) + 1}`
 
@@ -138,7 +138,7 @@ const describePlan = (plan: Json): string => {
   return line([texts.join(' '), ...others].filter((part) => part !== '').join(', '), 120)
 }
 
-/** Moments without any leader are ignored: an election that returns the same leader is no change. */
+/** Ignores periods without a leader, so re-electing the same leader is not a change. */
 const leaderChanges = (
   sightings: RunEvents['leaders'],
   faults: readonly FaultView[],

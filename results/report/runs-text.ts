@@ -1,4 +1,4 @@
-/** The table of runs on the console: one line for each run, with its whole id so that it can be copied. */
+/** Lists runs on the console, one per line. IDs are never truncated, so that they can be copied. */
 import chalk from 'chalk'
 import type { RunRow } from '../archive/row.ts'
 import { textTable } from './terminal.ts'

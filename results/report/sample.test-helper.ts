@@ -1,6 +1,6 @@
 /**
- * Plausible runs for tests of the reports, made deterministically and in memory: threads that work at
- * a rate, partitions that cut off the leader, fail-overs, time-outs, and what went wrong by then.
+ * Generates plausible, deterministic runs in memory for the report tests: rate-limited client threads, partitions that
+ * isolate the leader, failovers, timeouts and lost writes.
  */
 
 import {
@@ -105,7 +105,7 @@ const partition = (at: number, episode: number): readonly EventInput[] => {
 
 type Clients = (seconds: number, rate: number, cuts: readonly number[]) => EventInput[]
 
-/** Every thread invokes at its share of the rate; a time-out takes a second and retires the process. */
+/** Each thread invokes at its share of the rate. A timeout takes a second and retires the process. */
 const threads = (
   [seconds, rate, cuts]: Parameters<Clients>,
   call: (n: number, random: () => number) => Pick<EventInput, 'f' | 'key' | 'value'>,
@@ -135,7 +135,7 @@ const threads = (
   return events
 }
 
-/** Adds; those of the first cut's last seconds on the old leader are gone in the end. */
+/** A set workload. Adds that the old leader acknowledges during the first partition are lost. */
 const adds: Clients = (seconds, rate, cuts) => {
   const run = [seconds, rate, cuts] as const
   const events = threads(

@@ -1,6 +1,6 @@
 /**
- * The sessions in a proof that violates a session guarantee (read your writes, monotonic reads and writes, writes
- * follow reads): for each process, its own operations in their order, those of the proof among them.
+ * Shows the sessions behind a violated session guarantee (read your writes, monotonic reads, monotonic writes, writes
+ * follow reads). Each view lists one process's operations in order and marks those in the proof.
  */
 import { type History, INVOKE } from '../../checkers/core/history/history.ts'
 import { operationView, type Proof } from './proof.ts'
@@ -9,7 +9,7 @@ const SESSIONS_MAX = 4
 const OPERATIONS_MAX = 24
 const WIDTH = 80
 
-/** None for a proof that does not rest on the order of a process. O(events). */
+/** Returns no sessions unless the proof has a process-order edge. O(events). */
 export const sessionViews = (history: History, { anomaly, operations }: Proof) => {
   if (!anomaly.edges?.some(({ relation }) => relation === 'process')) return []
   const sessions = new Map<number, number[]>()
@@ -32,14 +32,14 @@ const sessionView = (history: History, process: number, inProof: readonly number
   )
   const first = Math.max(0, Math.min(...marks) - 2)
   const around = positions.slice(first, Math.max(...marks) + 3)
-  // Of a long session, only operations near those of the proof are shown.
+  // In a long session, show only the operations near the proof's.
   const reach = Math.max(1, Math.floor(OPERATIONS_MAX / marks.length / 2) - 1)
   const isNear = (_: number, at: number) =>
     around.length <= OPERATIONS_MAX || marks.some((mark) => Math.abs(mark - first - at) <= reach)
   const shown = around.filter(isNear)
   return {
-    /** The `index` of the operations that belong to the proof. */
     process,
+    /** The `index` of the operations that belong to the proof. */
     inProof,
     /** How many operations between those shown were left out. */
     omitted: around.length - shown.length,

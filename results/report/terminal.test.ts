@@ -1,4 +1,4 @@
-/** Plain text is wrapped without the library, and must come out the same. */
+/** `wrap` has a fast path for plain text, which must match wrap-ansi. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import wrapAnsi from 'wrap-ansi'

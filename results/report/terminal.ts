@@ -4,7 +4,7 @@ import chalk from 'chalk'
 
 const require = createRequire(import.meta.url)
 
-/** Characters of one column. Only text with others loads the libraries, which takes longer than a small check. */
+/** Single-width characters. Only other text loads the width libraries, because loading them takes longer than a small check. */
 const NARROW = /^[ -~…→×µ–—]*$/
 
 const stringWidth = (text: string): number =>
@@ -24,19 +24,19 @@ export const wrap = (text: string, width: number): readonly string[] => {
   return lines
 }
 
-/** Blocks of lines with an empty line between them. */
+/** Joins the non-empty blocks with a blank line. */
 export const joinBlocks = (blocks: readonly (readonly string[])[]): string =>
   blocks
     .filter((block) => block.length > 0)
     .map((block) => block.join('\n'))
     .join('\n\n')
 
-/** No column is cut to less. */
+/** Columns are not truncated further once they are this narrow. */
 const COLUMN_MIN = 6
 
 /**
- * Rows under their heads, indented by two and at most `width` columns wide. Empty columns are left out, and the
- * widest column is cut until a row fits, except the first `whole` columns.
+ * Formats a table, indented by two spaces. Omits empty columns, then truncates the widest column until the table fits
+ * `width`. The first `whole` columns are never truncated.
  */
 export const textTable = (
   heads: readonly string[],

@@ -46,7 +46,7 @@ describe('a value from a tested system', () => {
     ])
   })
 
-  test('says how much is left out', () => {
+  test('shows its full size when it is truncated', () => {
     expect(shown('x'.repeat(1_000_000), 40)).toMatch(/^"x+…"… 1,000,000 characters$/)
     expect(shown([...Array(4021).keys()], 34)).toBe('[0, 1, 2, 3, 4, 5, …] 4,021 items')
   })
@@ -65,7 +65,7 @@ test('wrapping keeps long words whole', () => {
   ])
 })
 
-test('a table stays aligned below wide characters and marks', () => {
+test('a table stays aligned with wide and combining characters', () => {
   const rows = ['abc', '日本', 'e\u0301', '😀'].map((text) => [text, 'x'])
   const table = textTable(['a', 'b'], rows, { width: 100 })
   expect(new Set(table.slice(1).map((row) => stringWidth(row))).size).toBe(1)

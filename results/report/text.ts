@@ -1,11 +1,10 @@
 /**
- * How values, times and numbers read in reports. Values come from the tested systems and are not
- * trusted: whatever they hold, the text made here is one line of printable characters of bounded
- * length, so it can neither move a terminal's cursor nor hide or reorder what stands beside it. It is
- * not markup-safe; pages set it as text.
+ * Formats values, times and numbers for reports. Values come from the tested system and are untrusted. The output is always
+ * one printable line of bounded length, so it cannot move a terminal's cursor or hide or reorder adjacent text. It is not
+ * HTML-escaped: pages must insert it as text.
  */
 
-/** A value as short JSON-like text of at most about `max` characters; says how much was left out. */
+/** Formats a value as JSON-like text of about `max` characters at most. A truncated string or list shows its full size. */
 export const shown = (value: unknown, max = 60): string => {
   if (typeof value === 'string') return quoted(value, max)
   if (Array.isArray(value)) return list(value, max)
@@ -13,7 +12,7 @@ export const shown = (value: unknown, max = 60): string => {
   return clip(String(value ?? null), max)
 }
 
-/** Foreign text (an error, a summary, a name) as one printable line of at most `max` characters. */
+/** Turns untrusted text (an error, a summary, a name) into one printable line of at most `max` characters. */
 export const line = (text: string, max = 500): string => clip(printable(cut(text, max)), max)
 
 /** How many spaces a line of a proof begins with. */
@@ -40,7 +39,7 @@ export const duration = (ms: number): string => {
 export const listed = (items: readonly string[]): string =>
   new Intl.ListFormat('en-GB').format(items)
 
-/** Controls, invisible and direction-changing characters, lone surrogates, separators of lines. */
+/** Control, invisible and bidirectional characters, lone surrogates, and line separators. */
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu
 
 const printable = (text: string): string =>
@@ -52,7 +51,7 @@ const printable = (text: string): string =>
     return code.length > 4 ? `\\u{${code}}` : `\\u${code.padStart(4, '0')}`
   })
 
-/** The first characters, never half of one: longer text is not looked at, so 1 MB costs nothing. */
+/** Takes a prefix without splitting a surrogate pair, so that later steps never scan a huge string. */
 const cut = (text: string, max: number): string => {
   const part = text.slice(0, max + 1)
   return text.length > part.length && /[\ud800-\udbff]$/.test(part) ? part.slice(0, -1) : part
@@ -70,7 +69,7 @@ const quoted = (text: string, max: number): string => {
   return `"${clip(part, room)}"${size}`
 }
 
-/** As many items as fit; then how many there are. */
+/** Formats as many items as fit, followed by the total count if some were omitted. */
 const list = (items: readonly unknown[], max: number): string => {
   const parts: string[] = []
   let room = max - 2
@@ -84,7 +83,7 @@ const list = (items: readonly unknown[], max: number): string => {
   return `[${[...parts, '…'].join(', ')}] ${count(items.length)} items`
 }
 
-/** A part of a value: in the narrowest room parts have no parts, so that no depth is too deep. */
+/** Formats a nested value in at most half the width. At the minimum width objects become `…`, which bounds the recursion. */
 const inner = (item: unknown, room: number, max: number): string =>
   max <= NARROWEST && typeof item === 'object' && item !== null
     ? '…'

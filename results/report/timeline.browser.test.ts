@@ -17,7 +17,7 @@ const details = (page: Page) => page.locator('.timeline .selected')
 const status = (page: Page) => page.textContent('.timeline-tools [role=status]')
 const fragment = (page: Page) => new URL(page.url()).hash
 
-/** How many pixels of the timeline have a colour of the page's style, about. */
+/** Counts the timeline's pixels that are close to a colour from the style sheet. */
 const inked = (page: Page, colour: string): Promise<number> =>
   page.evaluate(`{
     const shown = document.querySelector('.timeline-frame canvas')
@@ -41,7 +41,7 @@ describe('the timeline of a violating run of Redis', () => {
     html = await htmlReport(violating)
   })
 
-  test('goes to the first violation, tells all of it, and can be linked', async () => {
+  test('jumps to the first violation, shows its details, and restores them from a link', async () => {
     const { page, complaints } = await open(html)
     await drawn(page)
     await page.click('.to-violation')
@@ -56,7 +56,7 @@ describe('the timeline of a violating run of Redis', () => {
     for (const fact of [`#${op}`, invoke.node!, `${(invoke.time / 1e9).toFixed(9)} s`])
       expect(told).toContain(fact)
     expect(told).toContain(JSON.stringify(completion?.value))
-    // The same link shows the same.
+    // Opening the link restores the same view.
     const again = await open(html, { address: fragment(page) })
     await drawn(again.page)
     expect(await details(again.page).innerText()).toBe(told)
@@ -66,7 +66,7 @@ describe('the timeline of a violating run of Redis', () => {
     await again.page.close()
   })
 
-  test('tells the state that the checker knew before and after an operation', async () => {
+  test('shows the model state before and after an operation', async () => {
     const { witness } = violating.verdict
     const partial = witness?.valid === false ? witness.partial : undefined
     const op = partial!.ops.at(-1)!
@@ -78,7 +78,7 @@ describe('the timeline of a violating run of Redis', () => {
     await page.close()
   })
 
-  test('moves by keyboard, in time and from operation to operation', async () => {
+  test('pans, zooms and steps through operations by keyboard', async () => {
     const { page, complaints } = await open(html)
     await drawn(page)
     await page.focus('.timeline-frame')
@@ -109,7 +109,7 @@ describe('the timeline of a violating run of Redis', () => {
     await page.close()
   })
 
-  test('shows what a filter asks for, and that alone', async () => {
+  test('shows only the operations that match the filter', async () => {
     const { page, complaints } = await open(html, { address: '#outcome=fail' })
     await drawn(page)
     const all = [...violating.history.operations()]
@@ -135,7 +135,7 @@ describe('the timeline of a violating run of Redis', () => {
     await page.close()
   })
 
-  test('is moved, zoomed and asked by pointer', async () => {
+  test('supports hovering, selecting, panning and zooming with the mouse', async () => {
     const { invoke } = [...violating.history.operations()].filter(
       ({ invoke }) => invoke.process === 0,
     )[5]!
@@ -147,7 +147,7 @@ describe('the timeline of a violating run of Redis', () => {
     await canvas.scrollIntoViewIfNeeded()
     const box = (await canvas.boundingBox())!
     const row = box.y + box.height - 28
-    // It begins in the middle of the axis, which begins behind the names.
+    // The operation starts in the middle of the axis, which lies to the right of the 104 px of labels.
     const middle = box.x + 104 + (box.width - 104) / 2 + 1
     await page.mouse.move(middle, row)
     await expect
@@ -173,7 +173,7 @@ describe('the timeline of a violating run of Redis', () => {
     await page.mouse.down()
     await page.mouse.move(map.x + map.width / 2, map.y + 10, { steps: 3 })
     await page.mouse.up()
-    // The strip begins when clients start.
+    // The minimap starts at the first operation.
     const [first] = violating.history.operations()
     const lastNs = violating.history.columns.time.at(-1)!
     await expect.poll(window, patience).toBeCloseTo((lastNs - first!.invoke.time) / 4e9, 1)
@@ -181,13 +181,13 @@ describe('the timeline of a violating run of Redis', () => {
     await page.close()
   })
 
-  test('tells a fault with its targets and evidence', async () => {
+  test('shows the targets and evidence of a fault', async () => {
     const { page, complaints } = await open(html)
     await drawn(page)
     const canvas = page.locator('.timeline-frame canvas')
     await canvas.scrollIntoViewIfNeeded()
     const box = (await canvas.boundingBox())!
-    // The names of faults stand right below the axis.
+    // Fault labels are directly below the axis.
     for (let x = 110; x < box.width && (await page.locator('.tip').count()) === 0; x += 10)
       await page.mouse.move(box.x + x, box.y + 34)
     const tip = await page.locator('.tip').innerText()
@@ -202,7 +202,7 @@ describe('the timeline of a violating run of Redis', () => {
 })
 
 test.each(['light', 'dark'] as const)(
-  'the timeline shows every outcome, who led and what proves a violation (%s)',
+  'the timeline draws every outcome, the leaders and the proof (%s)',
   async (scheme) => {
     const { page, complaints } = await open(await htmlReport(sampleRun('set')), {
       colorScheme: scheme,
@@ -215,7 +215,7 @@ test.each(['light', 'dark'] as const)(
   },
 )
 
-test('hostile values are text, cut where they are large, and searched all the same', async () => {
+test('hostile values are rendered as text, truncated if large, and still searchable', async () => {
   const nasty = '</script><script>document.title="owned"</script><img src=x onerror=alert(1)>'
   const strange = '\u202eRTL שלום 😀 \0 \ud83d'
   const call = (process: number, value: unknown, error: string): EventInput[] => [
@@ -245,7 +245,7 @@ test('hostile values are text, cut where they are large, and searched all the sa
   await page.close()
 })
 
-test('a report that was cut off shows what there is and says what is missing', async () => {
+test('a truncated report draws the readable operations and says how many are missing', async () => {
   const { history, ...rest } = sampleRun('register', { seconds: 20, rate: 4000 })
   const html = await htmlReport({ ...rest, history })
   const blocks = [...html.matchAll(/data-name="operations">/g)]
@@ -260,7 +260,7 @@ test('a report that was cut off shows what there is and says what is missing', a
   await page.close()
 })
 
-test('an empty history, a link to nothing: said, without complaints', async () => {
+test('a link to a missing operation in an empty history shows a message and no browser errors', async () => {
   const { verdict } = sampleRun('set')
   const html = await htmlReport({ run: undefined, verdict, history: History.from([]) })
   const { page, complaints } = await open(html, { address: '#op=17&from=1' })
@@ -270,7 +270,7 @@ test('an empty history, a link to nothing: said, without complaints', async () =
   await page.close()
 })
 
-test('a million operations are a report of less than 40 MB that can be moved and searched', async () => {
+test('the report of a million operations is under 40 MB and can be searched and navigated', async () => {
   const history = million()
   const { verdict } = sampleRun('set')
   const html = await htmlReport({ run: undefined, verdict, history })

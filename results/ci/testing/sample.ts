@@ -1,4 +1,4 @@
-/** Records of CI runs for tests: one case of each result, and text that no report may trust. */
+/** Sample CI records for tests: one case for each result, and hostile text that reports must escape. */
 import fc from 'fast-check'
 import { type CaseRecord, type CiRecord, caseResult } from '../record.ts'
 
@@ -98,7 +98,7 @@ export const anyText: fc.Arbitrary<string> = fc.oneof(
   fc.array(fc.constantFrom(...hostile), { maxLength: 4 }).map((parts) => parts.join('\n')),
 )
 
-/** A record whose every text is foreign. */
+/** A record with arbitrary, possibly hostile text in its text fields. */
 export const anyRecord: fc.Arbitrary<CiRecord> = fc
   .array(
     fc.record({

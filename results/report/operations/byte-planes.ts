@@ -1,10 +1,15 @@
 /**
- * Columns as bytes: the lowest bytes of all numbers of a column come first, then the next higher ones, and so on. Most
- * of the higher bytes are equal, so this compresses better than one number after another.
+ * Serializes integer columns as byte planes, which compress better than consecutive numbers. A column is written as the
+ * lowest byte of every number, then the second byte of every number, and so on. High bytes are mostly equal, so they form
+ * long runs.
+ *
+ * Example: the 16-bit column [1, 2, 258] becomes 01 02 02 | 00 00 01, instead of 01 00 | 02 00 | 02 01.
+ *
+ * Both directions take O(bytes). HDF5's shuffle filter and Parquet's BYTE_STREAM_SPLIT encoding use the same layout.
  */
 import type { OperationColumns } from './operations.ts'
 
-/** The bytes of the first `length` numbers of each column, which are whole numbers. */
+/** Packs the first `length` values of each column. The values must be integers. */
 export const packColumns = (columns: OperationColumns, length: number): Uint8Array => {
   const all = Object.values(columns)
   const packed = new Uint8Array(
@@ -25,7 +30,7 @@ export const packColumns = (columns: OperationColumns, length: number): Uint8Arr
   return packed
 }
 
-/** Reads `length` packed numbers of each column into its places from `first` on. */
+/** Unpacks `length` values into each column, starting at row `first`. */
 export const unpackColumns = (
   packed: Uint8Array,
   columns: OperationColumns,

@@ -1,7 +1,7 @@
 /**
- * Writes a history's client operations as blocks: a line of JSON with the texts, then the bytes of the columns. A
- * block needs only the blocks before it, so a report that was cut off still shows the operations of its whole blocks.
- * `decode.ts` reads them.
+ * Encodes a history's client operations as blocks. A block is one line of JSON with its strings, followed by the packed
+ * columns. It depends only on earlier blocks, so a truncated report still shows the operations of its complete blocks.
+ * `decode.ts` is the inverse.
  */
 import {
   OK as COMPLETED,
@@ -29,31 +29,31 @@ import { plainText, valueText } from './value-text.ts'
 /** The first line of a block. */
 export interface BlockHeader {
   readonly length: number
-  /** Names of operations and of nodes; the first block has all of them. */
+  /** Function and node names. Only the first block lists them. */
   readonly fs: readonly string[]
   readonly nodes: readonly string[]
-  /** Texts of values, keys and errors that earlier blocks do not have. */
+  /** The strings for values, keys and errors that this block adds to the string table. */
   readonly texts: readonly string[]
 }
 
-/** A block ends after this many operations, or characters of texts. */
+/** A block ends when it reaches either limit: operations, or characters in its strings. */
 const BLOCK_OPERATIONS = 32_768
 const BLOCK_CHARACTERS = 2 ** 21
 
-/** The longest text, in characters, until the operations have taken this many bytes of the report. */
+/** Strings get shorter as the report grows: each entry is the maximum length until the blocks total `untilBytes`. */
 const TEXT_LIMITS: readonly (readonly [untilBytes: number, characters: number])[] = [
   [18e6, 4096],
   [25e6, 60],
   [Number.POSITIVE_INFINITY, 24],
 ]
 
-/** Short texts are written once, as long as there are not too many different ones. */
+/** Short strings are deduplicated through a cache, which is cleared when it reaches this many entries. */
 const REMEMBERED_TEXTS = 50_000
 const REMEMBERED_CHARACTERS = 200
 
 /**
- * The blocks of a history. The consumer passes to `next` how many bytes the last block took in the report: the larger
- * the report, the shorter the texts. O(events).
+ * Yields the blocks of a history. The consumer passes each block's compressed size to `next`, so that strings can be
+ * truncated further as the report grows. O(events).
  */
 export function* operationBlocks(
   history: History,
@@ -80,12 +80,12 @@ class BlockWriter {
   private texts: string[] = []
   private names: Pick<BlockHeader, 'fs' | 'nodes'>
   /**
-   * Small numbers compress well, so `index` and `from` are differences to the operation before, `completion` is
-   * relative to `index`, `to` to `from` (NONE if it never completed), and `output` to `input`.
+   * Delta-encoded, because small numbers compress well: `index` and `from` are relative to the previous operation,
+   * `completion` to `index`, `to` to `from` (NONE if the operation never completed), and `output` to `input`.
    */
   private readonly columns = newColumns(BLOCK_OPERATIONS)
   private length = 0
-  /** The invocation before, or NONE at the beginning of a block. */
+  /** The position of the previous invocation, or NONE at the start of a block. */
   private previous = NONE
 
   constructor(private readonly history: History) {
@@ -102,7 +102,7 @@ class BlockWriter {
     return this.length >= BLOCK_OPERATIONS || this.characters >= BLOCK_CHARACTERS
   }
 
-  /** Adds the operation whose invocation stands at a position. */
+  /** Adds the operation that is invoked at `position` in the history. */
   add(position: number, textLimit: number): void {
     const { history, columns, previous } = this
     const { index, time, type, process, f, key, partner, value } = history.columns
@@ -147,7 +147,7 @@ class BlockWriter {
     return name === undefined ? NONE : nodeIds.get(name)!
   }
 
-  /** A key is written once, however many there are, so that equal keys are equal cells. */
+  /** Keys bypass the bounded cache and are written exactly once, so equal keys always get equal cells. */
   private keyCell(id: number): number {
     const key = this.history.keys[id]!
     this.keyCells[id] ??= isCellNumber(key)
@@ -163,9 +163,9 @@ class BlockWriter {
     return textCell(this.textId(valueText(value, textLimit)))
   }
 
-  /** The number of a text, which may have been written before. */
+  /** Returns a string's ID, reusing an earlier ID where possible. */
   private textId(text: string): number {
-    // A write completes with the value that it wrote, however long that is.
+    // A write's completion repeats its value, so reuse the last string regardless of length.
     if (text === this.texts.at(-1)) return this.textCount - 1
     if (text.length > REMEMBERED_CHARACTERS) return this.addText(text)
     const known = this.knownTexts.get(text)
@@ -189,7 +189,7 @@ const shortNames = (names: readonly string[]): readonly string[] =>
 const outcomeOf = (type: number | undefined): number =>
   type === undefined ? OPEN : type === COMPLETED ? OK : type === FAILED ? FAIL : INFO
 
-/** How much a column grows from one event to another; from none: the whole number. */
+/** Returns the column's delta between two events, or the absolute value if `from` is NONE. */
 const difference = (column: Float64Array, from: number, to: number): number =>
   whole(column[to]!) - (from === NONE ? 0 : whole(column[from]!))
 

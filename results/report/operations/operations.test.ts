@@ -10,7 +10,7 @@ import { operationBlocks } from './encode.ts'
 import { NONE, Operations } from './operations.ts'
 import { plainText, valueText } from './value-text.ts'
 
-/** What the columns should say of a history, from the history's own objects. */
+/** The expected decoded operations, computed directly from the history. */
 const expected = (history: History) =>
   [...history.operations()].map(({ invoke, completion, outcome }) => ({
     index: invoke.index,
@@ -30,7 +30,7 @@ const expected = (history: History) =>
 const facts = (operations: Operations) =>
   Array.from({ length: operations.length }, (_, place) => operations.facts(place))
 
-/** Histories of a few processes with values and texts of every kind. */
+/** Values of every kind, including edge cases, for the generated histories below. */
 const value = fc.oneof(
   fc.constantFrom(
     undefined,
@@ -70,7 +70,7 @@ const histories = fc
     const busy = new Map<number, number>()
     let time = 0
     for (const { process, wait, f, key, values, end, node, error, echo } of operations) {
-      // A process that had no answer never comes back: another one takes its place.
+      // After an info or an open operation, a new process replaces the old one.
       const mine = process + (busy.get(process) ?? 0) * 10
       if (end === 'info' || end === 'open') busy.set(process, (busy.get(process) ?? 0) + 1)
       const common = { process: mine, f, ...(node && { node }), ...(key !== undefined && { key }) }
@@ -83,8 +83,8 @@ const histories = fc
     return History.from(events)
   })
 
-describe('the operations of a report', () => {
-  test('are those of the history', () => {
+describe('operation encoding', () => {
+  test('round-trips generated histories', () => {
     fc.assert(
       fc.property(histories, (history) => {
         expect(facts(operationsOf(history))).toEqual(expected(history))
@@ -93,7 +93,7 @@ describe('the operations of a report', () => {
     )
   })
 
-  test('of a run survive blocks of any number', () => {
+  test('round-trips a history that spans several blocks', () => {
     const { history } = sampleRun('register', { seconds: 10, rate: 4000 })
     const blocks = [...operationBlocks(history)]
     expect(blocks.length).toBeGreaterThan(1)
@@ -106,7 +106,7 @@ describe('the operations of a report', () => {
     expect(operations.placeOf(-1)).toBe(NONE)
   })
 
-  test('equal keys are equal cells, however much comes between them', () => {
+  test('gives equal keys equal cells, however far apart they are', () => {
     const keyed = (key: string | number, n: number): EventInput[] => [
       { type: 'invoke', process: 0, f: 'write', key, value: `${n}${'x'.repeat(60_000)}` },
       { type: 'ok', process: 0, f: 'write', key, value: null },
@@ -118,14 +118,14 @@ describe('the operations of a report', () => {
       expect(columns.key[place]).toBe(columns.key[place - 3])
   })
 
-  test('texts are cut ever shorter when they take too much of the report', () => {
+  test('truncates values further as the report grows', () => {
     const events = Array.from({ length: 4000 }, (_, n): EventInput[] => [
       { type: 'invoke', process: 0, f: 'write', value: `${n}${'x'.repeat(3000)}` },
       { type: 'ok', process: 0, f: 'write', value: null },
     ]).flat()
     const blocks = operationBlocks(History.from(events))
     const read: Uint8Array[] = []
-    // As if it could not be compressed at all, and each block took many times what it does.
+    // Report each block as six times its uncompressed size, to reach the limits quickly.
     for (let block = blocks.next(); !block.done; block = blocks.next(block.value.length * 6))
       read.push(block.value)
     const operations = new Operations(decodeOperations(read))
@@ -135,7 +135,7 @@ describe('the operations of a report', () => {
     expect(operations.facts(3999).input).toContain('3,004 characters')
   })
 
-  test('a write that is answered with what it wrote is in the report once', () => {
+  test('stores a value once if the completion repeats it', () => {
     const call = (answer: string): EventInput[] => [
       { type: 'invoke', process: 0, f: 'write', value: 'x'.repeat(3000) },
       { type: 'ok', process: 0, f: 'write', value: answer.repeat(3000) },
@@ -146,7 +146,7 @@ describe('the operations of a report', () => {
     expect(size('y')).toBeGreaterThan(6000)
   })
 
-  test('a block with a wrong byte, or without its end, is refused', async () => {
+  test('rejects a corrupt or truncated block', async () => {
     const events = Array.from({ length: 20 }, (_, n): EventInput[] => [
       { type: 'invoke', process: n, f: 'write', key: `k${n % 3}`, value: n },
       { type: 'ok', process: n, f: 'write', key: `k${n % 3}`, value: `${n}`.repeat(n) },
@@ -161,7 +161,7 @@ describe('the operations of a report', () => {
     for (let at = 0; at < bytes.length; at++) {
       const damaged = Buffer.from(bytes)
       damaged[at]! ^= 1 << (at % 8)
-      // A few bits of gzip mean nothing, such as the time in its header.
+      // A few gzip bits do not affect the data, such as the header's timestamp.
       const inflated = await read(damaged).catch(() => {
         refused++
         return block
@@ -173,7 +173,7 @@ describe('the operations of a report', () => {
       await expect(read(bytes.subarray(0, length)), `${length} bytes`).rejects.toThrow()
   })
 
-  test('the first blocks are readable without the others', () => {
+  test('decodes the first block without the later ones', () => {
     const { history } = sampleRun('register', { seconds: 10, rate: 4000 })
     const [first] = operationBlocks(history)
     const operations = new Operations(decodeOperations([first!]))
@@ -183,7 +183,7 @@ describe('the operations of a report', () => {
 })
 
 describe('the text of a value', () => {
-  test('is its JSON, or its beginning with what was left out', () => {
+  test('is its JSON, or a prefix followed by the full size', () => {
     expect(valueText({ a: [1, 'x'] }, 100)).toBe('{"a":[1,"x"]}')
     expect(valueText('x'.repeat(1_000_000), 60)).toMatch(/^"x+…?"… 1,000,000 characters$/)
     expect(
@@ -196,14 +196,14 @@ describe('the text of a value', () => {
     expect(plainText('x'.repeat(20), 10)).toBe(`${'x'.repeat(10)}… 20 characters`)
   })
 
-  test('of a value nested without end is short', () => {
+  test('stays short for a very deeply nested value', () => {
     let deep: unknown = 1
     for (let depth = 0; depth < 200_000; depth++) deep = [deep]
     expect(valueText(deep, 4096).length).toBeLessThan(10_000)
   })
 })
 
-test('a text is the same one when it comes again in the next block', () => {
+test('long repeated values round-trip across block boundaries', () => {
   const texts = Array.from({ length: 700 }, (_, nth) => String(nth).padEnd(4000, 'x'))
   const history = History.from(
     texts.flatMap((value): EventInput[] => [

@@ -1,6 +1,7 @@
 /**
- * The client operations of a whole history as the page has them: one typed array for each field, and all texts in one
- * string. A million operations take some tens of megabytes, and the garbage collector has nothing to walk.
+ * The page's columnar store of client operations: one typed array per field, and all strings concatenated into one. A
+ * million operations take tens of megabytes and leave the garbage collector no objects to trace. An operation's row number
+ * in the columns is called its `place`.
  */
 import { lowerBound } from '../numbers.ts'
 
@@ -16,7 +17,7 @@ export const outcomeNames = ['ok', 'fail', 'info', 'info'] as const
 /** Stands for an absent node, error or completion. */
 export const NONE = -1
 
-/** A value or key as one number: an even one is twice a whole number, an odd one stands for a text. */
+/** A value or key encoded as a number: 2n for the integer n, 2i + 1 for the string with ID i, or NOTHING or NULL. */
 export type Cell = number
 export const NOTHING: Cell = -1
 export const NULL: Cell = -3
@@ -25,7 +26,7 @@ export const isCellNumber = (value: unknown): value is number =>
   typeof value === 'number' && Number.isInteger(value) && Math.abs(value) <= 2 ** 50
 export const numberCell = (n: number): Cell => 2 * n
 export const textCell = (id: number): Cell => 2 * id + 1
-/** The number of a cell's text; NONE if it has none. */
+/** Returns the cell's string ID, or NONE if the cell is not a string. */
 export const textIdOf = (cell: Cell): number => (cell > 0 && cell % 2 === 1 ? (cell - 1) / 2 : NONE)
 
 /** Columns in the order of invocations; times in ns since the run began. */
@@ -47,12 +48,12 @@ export const newColumns = (length: number) => ({
   /** The values of the invocation and of the completion. */
   input: new Float64Array(length),
   output: new Float64Array(length),
-  /** Number of a text, or NONE. */
+  /** A string ID, or NONE. */
   error: new Int32Array(length),
 })
 export type OperationColumns = Readonly<ReturnType<typeof newColumns>>
 
-/** Texts by number, one after another; the last start is the end. */
+/** The string table: string i is `all.slice(starts[i], starts[i + 1])`. */
 export interface TextData {
   readonly all: string
   readonly starts: Float64Array<ArrayBuffer>
@@ -84,13 +85,13 @@ export class Operations {
     return cell % 2 === 0 ? String(cell / 2) : this.textOf(textIdOf(cell))
   }
 
-  /** A text by its number; empty for NONE. */
+  /** Returns the string with this ID; empty for NONE. */
   textOf(id: number): string {
     const { all, starts } = this.data.text
     return id < 0 ? '' : all.slice(starts[id], starts[id + 1])
   }
 
-  /** One operation as text, empty if unknown. Texts are not printable lines yet: systems may answer anything. */
+  /** Decodes one operation; absent strings are empty. The strings come from the tested system and are not yet escaped. */
   facts(place: number) {
     const { columns, fs, nodes } = this
     const to = columns.to[place]!
@@ -111,7 +112,7 @@ export class Operations {
     }
   }
 
-  /** The place of the operation whose invocation or completion has this `index`, or NONE. */
+  /** Returns the row of the operation whose invocation or completion has this `index`, or NONE. */
   placeOf(index: number): number {
     const place = lowerBound(this.columns.index, index)
     if (this.columns.index[place] === index) return place
@@ -119,7 +120,7 @@ export class Operations {
   }
 }
 
-/** A 1 for every text that contains the query, ignoring case. O(characters). */
+/** Returns a mask of the strings that contain the query, ignoring case. O(characters). */
 export const findTexts = ({ all, starts }: TextData, query: string): Uint8Array<ArrayBuffer> => {
   const found = new Uint8Array(starts.length - 1)
   const wanted = query.toLowerCase()

@@ -1,17 +1,17 @@
 /**
- * The text that stands for a value in a report: its JSON, or the beginning of it and the length of the whole. A large
- * value is never written out whole, not even in memory.
+ * Formats a value for the report as JSON, or as a prefix plus the total length if it is too long. A large value is never
+ * serialized in full, even in memory.
  */
 import { count, shown } from '../text.ts'
 
-/** The JSON of a value, or its beginning in about `max` characters, which says what was left out. */
+/** Returns the value's JSON, or a prefix of about `max` characters with a note on the full size. */
 export const valueText = (value: unknown, max: number): string => {
   if (roomAfter(value, max) < 0) return shown(value, max)
   const text = JSON.stringify(value) ?? 'undefined'
   return text.length <= max ? text : shown(value, max)
 }
 
-/** A foreign text (an error, a key) or its beginning; lone surrogates are escaped. */
+/** Truncates an untrusted string, such as an error or a key, and escapes lone surrogates. */
 export const plainText = (text: string, max: number): string => {
   const part = text
     .slice(0, max)
@@ -19,7 +19,7 @@ export const plainText = (text: string, max: number): string => {
   return text.length <= max ? part : `${part}… ${count(text.length)} characters`
 }
 
-/** About how many of `room` characters a value leaves; negative as soon as it does not fit. */
+/** Estimates how many of `room` characters remain after the value. Stops early, with a negative result, on overflow. */
 const roomAfter = (value: unknown, room: number): number => {
   if (room < 0) return room
   if (typeof value === 'string') return room - value.length

@@ -1,7 +1,7 @@
-/** Drawing on canvases in the page's colours, and in shapes that tell outcomes apart without colour. */
+/** Canvas helpers: the page's colours, and shapes that distinguish outcomes without relying on colour. */
 import type { Outcome } from './elements.tsx'
 
-/** A colour of the style sheet, in the present colour scheme. */
+/** Reads a colour variable from the style sheet, in the current colour scheme. */
 export const colour = (name: string): string =>
   getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim()
 
@@ -10,7 +10,7 @@ const NAMES = [
   ...(['band', 'band-edge', 'leader'] as const),
 ]
 
-/** Colours that are read once a picture: to ask the style for each shape would take longer than to draw it. */
+/** Cached colours. Calling `getComputedStyle` for each shape would take longer than drawing it. */
 export type Palette = Readonly<Record<(typeof NAMES)[number], string>>
 
 export const palette = (): Palette =>
@@ -53,6 +53,6 @@ export const addShape = (
   }
 }
 
-/** As much of a text as fits into `room` characters. */
+/** Truncates text to `room` characters, with an ellipsis. */
 export const shorten = (text: string, room: number): string =>
   text.length <= room ? text : room < 2 ? '' : `${text.slice(0, room - 1)}…`

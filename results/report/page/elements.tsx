@@ -1,4 +1,7 @@
-/** Parts of several panels and pages. Texts are children, never markup: they may come from a tested system. */
+/**
+ * Components shared by panels and pages. Strings may come from a tested system, so they are rendered as text, never as
+ * HTML.
+ */
 import type { ComponentChildren, VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 
@@ -10,14 +13,11 @@ interface TableProps {
   readonly heads: readonly string[]
   readonly rows: readonly (readonly ComponentChildren[])[]
   readonly rowClass?: (row: number) => string
-  /** Replaces the plain head of a column. */
+  /** Renders a custom column header. */
   readonly head?: (name: string) => VNode
 }
 
-/**
- * A table that scrolls sideways. Columns whose cells are all empty texts are left out; `column-NAME` is the class of
- * the others.
- */
+/** A table that scrolls horizontally. Empty columns are omitted; the other cells get the class `column-NAME`. */
 export const Table = ({ id, heads, rows, rowClass, head }: TableProps) => {
   const used = heads.flatMap((name, at) =>
     rows.some((row) => row[at] !== '') ? [{ name, at }] : [],
@@ -80,7 +80,7 @@ interface LegendProps {
   readonly entries: readonly (readonly [sign: ComponentChildren, text: ComponentChildren])[]
 }
 
-/** What signs mean, and remarks without a sign. */
+/** A list of symbols and their meanings. An entry with an empty symbol is a plain note. */
 export const Legend = (props: LegendProps) => (
   <ul class={props.class ?? 'legend'}>
     {props.entries.map(([sign, text], at) => (
@@ -97,7 +97,7 @@ interface SelectProps {
   readonly name?: string
   readonly values: readonly (string | readonly [value: string, text: string])[]
   readonly value: string
-  /** The text of the choice that selects nothing; absent: there is no such choice. */
+  /** The label of the option with the empty value. If absent, that option is omitted. */
   readonly all?: string
   readonly onChange: (value: string) => void
 }
@@ -159,7 +159,7 @@ const shapes: Readonly<Record<Outcome, VNode>> = {
   info: <path d="M5 1.2 9 8.6H1Z" />,
 }
 
-/** The sign of an outcome: outcomes differ in shape as well as in colour. */
+/** An outcome's symbol. Outcomes differ in shape as well as in colour. */
 export const Sign = ({ outcome }: { readonly outcome: Outcome }) => (
   <svg class={`sign ${outcome}`} viewBox="0 0 10 10" width={10} height={10} aria-hidden="true">
     {shapes[outcome]}

@@ -1,7 +1,7 @@
-/** Keys that move and zoom the page's window of time, in the timeline and in every chart. */
+/** Keyboard shortcuts that pan and zoom the page's time window, for the timeline and every chart. */
 import type { View } from './view-state.ts'
 
-/** Does what a key asks for. @param others keys with another meaning, by name */
+/** Handles a key press. @param others additional or overriding actions, by key name */
 export const moveByKey = (
   event: KeyboardEvent,
   view: View,

@@ -1,4 +1,4 @@
-/** The page's script: one section for each panel that has something to show, and an address that follows the view. */
+/** The page's entry point. Renders one section per non-empty panel and keeps the URL fragment in sync with the view. */
 import 'uplot/dist/uPlot.min.css'
 import './style.css'
 import { render } from 'preact'

@@ -1,16 +1,16 @@
 /**
- * What every panel of the page is given.
+ * The props that every panel receives.
  *
- * To add a panel, write a Preact component of `PanelProps` in `panels/` and an entry in `panels/index.tsx`.
+ * To add a panel, write a Preact component that takes `PanelProps` in `panels/`, and register it in `panels/index.tsx`.
  *
- * - `data.page` (../page-data.ts) is there from the start; its texts are bounded and printable.
- * - `data.operations` (../operations/operations.ts) is the whole history, undefined until the worker has decoded it.
- *   Its texts are what the system answered: pass them through `line` or `shown` of ../text.ts.
- * - `view` (view-state.ts) holds the window of time, the selected operation and the filter, which all panels share. A
- *   movement changes the window at every frame, so read it with `useSettledWindow`, or draw on a canvas.
- * - Larger data (logs) is an attachment of the report, see `attachmentText` in data/attachments.ts.
- * - Texts are JSX children inside `<bdi>`, never `dangerouslySetInnerHTML`. Styles go into a .css file: the page's
- *   policy forbids style attributes.
+ * - `data.page` (../page-data.ts) is available from the start. Its strings are bounded and printable.
+ * - `data.operations` (../operations/operations.ts) is the whole history, undefined until the worker has decoded it. Its
+ *   strings come straight from the tested system: pass them through `line` or `shown` from ../text.ts.
+ * - `view` (view-state.ts) holds the shared time window, selected operation and filter. Panning changes the window on every
+ *   frame, so read it with `useSettledWindow`, or draw on a canvas.
+ * - Larger data, such as logs, is an attachment; see `attachmentText` in data/attachments.ts.
+ * - Render strings as JSX children inside `<bdi>`, never with `dangerouslySetInnerHTML`. Put styles in a .css file, because
+ *   the Content-Security-Policy forbids style attributes.
  */
 import type { ComponentType } from 'preact'
 import type { Operations } from '../operations/operations.ts'
@@ -21,7 +21,7 @@ export interface RunData {
   readonly page: PageData
   readonly operations: Operations | undefined
   readonly loading: Loading
-  /** A 1 for every text of `operations` that contains the query, ignoring case. */
+  /** Returns a mask of the strings in `operations` that contain the query, ignoring case. */
   search(query: string): Promise<Uint8Array>
 }
 
@@ -42,6 +42,6 @@ export interface Panel {
   /** Absent if the panel has a heading of its own. */
   readonly title?: string
   readonly Panel: ComponentType<PanelProps>
-  /** Whether it has something to show; absent: always. */
+  /** Whether the panel has anything to show. If absent, the panel is always shown. */
   shows?(data: RunData): boolean
 }

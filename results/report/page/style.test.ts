@@ -1,11 +1,11 @@
-/** Text and signs stand out from what they stand on: ratios of WCAG 2.2, computed from the style itself. */
+/** Checks the WCAG 2.2 contrast ratios of text and symbols, computed from the style sheet. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 
 const style = readFileSync(join(import.meta.dirname, 'style.css'), 'utf8')
 
-/** The colours that a block of the style names. */
+/** Extracts the colour variables from a CSS block. */
 const colours = (block: string): Record<string, string> =>
   Object.fromEntries(
     [...block.matchAll(/--([\w-]+):\s*(#[\da-f]{6}|rgba?\([^)]*\))/g)].map(([, name, value]) => [
@@ -21,7 +21,7 @@ const schemes = { light: colours(light), dark: { ...colours(light), ...colours(d
 
 type Rgb = readonly [number, number, number]
 
-/** A colour as it shows on a ground. */
+/** Parses a colour and blends it over a background. */
 const rgb = (colour: string, ground: Rgb = [255, 255, 255]): Rgb => {
   const hex = /^#(..)(..)(..)$/.exec(colour)
   if (hex !== null) return hex.slice(1).map((part) => Number.parseInt(part, 16)) as unknown as Rgb
@@ -42,7 +42,7 @@ const ratio = (a: Rgb, b: Rgb): number => {
   return (high + 0.05) / (low + 0.05)
 }
 
-test('the ratio is the one of the standard', () => {
+test('the contrast ratio matches the WCAG reference values', () => {
   expect(ratio([0, 0, 0], [255, 255, 255])).toBeCloseTo(21)
   expect(ratio(rgb('#777777'), [255, 255, 255])).toBeCloseTo(4.48, 2)
 })
@@ -58,14 +58,14 @@ describe.each(Object.entries(schemes))('%s', (_, names) => {
   const texts = ['text', 'quiet', 'good', 'bad', 'unsure', 'broken', 'leader']
   const signs = ['ok', 'fail', 'info', 'leader']
 
-  test.each(texts)('text in the colour “%s” can be read on every ground', (name) => {
+  test.each(texts)('text in the colour “%s” has 4.5:1 contrast on every background', (name) => {
     for (const [on, ground] of Object.entries(grounds))
       expect({ on, ratio: ratio(rgb(names[name]!), ground) }).toSatisfy(
         ({ ratio }: { ratio: number }) => ratio >= 4.5,
       )
   })
 
-  test.each(signs)('signs in the colour “%s” stand out from every ground', (name) => {
+  test.each(signs)('symbols in the colour “%s” have 3:1 contrast on every background', (name) => {
     for (const ground of Object.values(grounds))
       expect(ratio(rgb(names[name]!), ground)).toBeGreaterThanOrEqual(3)
   })
@@ -75,7 +75,7 @@ const sheets = readdirSync(import.meta.dirname, { recursive: true, encoding: 'ut
   .filter((name) => name.endsWith('.css'))
   .map((name) => ({ name, text: readFileSync(join(import.meta.dirname, name), 'utf8') }))
 
-test('colours are named in one place, where their contrast is tested', () => {
+test('colours are defined only in :root, where their contrast is tested', () => {
   const bare = sheets.flatMap(({ name, text }) =>
     text
       .replace(/:root\s*\{[^}]*\}/g, '')
@@ -89,7 +89,7 @@ test('colours are named in one place, where their contrast is tested', () => {
   expect(bare).toEqual([])
 })
 
-test('nothing moves by itself for those who asked for less motion', () => {
+test('every style sheet with animation handles prefers-reduced-motion', () => {
   const moving = sheets.filter(
     ({ text }) =>
       /\b(animation|transition|scroll-behavior)\b/.test(text) &&

@@ -5,7 +5,7 @@ import { View } from './view-state.ts'
 const END = 60e9
 const RUN = { from: 0, to: END }
 
-test('a view begins where the run begins, whatever an address asks for', () => {
+test('a view never starts before the run, whatever the URL asks for', () => {
   const view = new View({ from: 20e9, to: 60e9 }, '#to=30')
   expect(view.state.window).toEqual({ from: 20e9, to: 30e9 })
   view.look({ from: 0, to: 60e9 })
@@ -40,7 +40,7 @@ describe('a view', () => {
     )
   })
 
-  test('is found again by its address', () => {
+  test('round-trips through its URL fragment', () => {
     const texts = fc.string({ minLength: 1 })
     fc.assert(
       fc.property(
@@ -65,7 +65,7 @@ describe('a view', () => {
     )
   })
 
-  test('takes from an address what it understands', () => {
+  test('ignores the invalid fields of a URL fragment', () => {
     const view = new View(RUN, '#op=12&from=1.5&to=x&outcome=maybe&process=&more=1')
     expect(view.state).toEqual({ op: 12, filter: {}, window: { from: 1.5e9, to: END } })
     expect(new View(RUN, '#%E0%A4%A').state.op).toBe(undefined)
@@ -73,7 +73,7 @@ describe('a view', () => {
     expect(new View({ from: 0, to: 0 }, '#from=1').state.window.to).toBeGreaterThan(0)
   })
 
-  test('tells who listens until they leave', () => {
+  test('notifies a listener until it unsubscribes', () => {
     const view = new View(RUN)
     let heard = 0
     const leave = view.subscribe(() => heard++)

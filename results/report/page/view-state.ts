@@ -1,20 +1,20 @@
 /**
- * What the panels of the page share: the window of time, the selected operation, the filter. The address holds it
- * too, so that a link shows what its sender saw.
+ * The state that all panels share: the time window, the selected operation and the filter. It is mirrored in the URL
+ * fragment, so a link reproduces the sender's view.
  */
 
 import { useEffect, useState } from 'preact/hooks'
 import { defined } from '../../defined.ts'
 
-/** A stretch of the run, ns since it began. */
+/** A time range, in ns since the run began. */
 export interface Window {
   readonly from: number
   readonly to: number
 }
 
-/** Which operations are shown; an absent field excludes none. */
+/** Selects the operations to show. An absent field matches everything. */
 export interface Filter {
-  /** As the key is shown. */
+  /** The key as displayed. */
   readonly key?: string
   readonly process?: number
   readonly node?: string
@@ -31,7 +31,7 @@ export interface ViewState {
   readonly filter: Filter
 }
 
-/** No clock tells shorter windows apart. */
+/** The minimum window length. Clocks are not precise enough for further zooming to help. */
 const SHORTEST_NS = 100
 
 export class View {
@@ -56,7 +56,7 @@ export class View {
     return from <= this.whole.from && to >= this.whole.to
   }
 
-  /** Shows a window, moved and cut to the run. */
+  /** Sets the window, shifted and clamped to fit the run. */
   look({ from, to }: Window): void {
     const { whole } = this
     const span = Math.min(whole.to - whole.from, Math.max(SHORTEST_NS, to - from))
@@ -71,7 +71,7 @@ export class View {
     this.look({ from: still - (still - from) * factor, to: still + (to - still) * factor })
   }
 
-  /** Moves by a part of the window's length; to the left if negative. */
+  /** Pans by a fraction of the window's length; negative values pan left. */
   pan(part: number): void {
     const { from, to } = this.current.window
     const by = (to - from) * part
@@ -88,14 +88,14 @@ export class View {
     this.set({ filter })
   }
 
-  /** Takes over what an address asks for. */
+  /** Applies the state in a URL fragment. */
   follow(address: string): void {
     this.set(readAddress(address))
     const window = readWindow(address)
     if (Object.keys(window).length > 0) this.look({ ...this.whole, ...window })
   }
 
-  /** The fragment of a link to what is shown now; empty for the page as it opens. */
+  /** The URL fragment for the current state. Empty for the default view. */
   get address(): string {
     const { op, filter, window } = this.current
     const seconds = (ns: number) => Number((ns / 1e9).toFixed(9))
@@ -111,7 +111,7 @@ export class View {
     return () => this.listeners.delete(listener)
   }
 
-  /** Calls back when nothing has changed for a while: for work that is too much for every frame of a movement. */
+  /** Like `subscribe`, but debounced, for work that is too slow to run on every frame of a pan. */
   subscribeSettled(listener: () => void, settledMs = 90): () => void {
     let timer: ReturnType<typeof setTimeout> | undefined
     const leave = this.subscribe(() => {
@@ -130,7 +130,7 @@ export class View {
   }
 }
 
-/** A part of the view's state. The component is drawn again when that part changes (by `Object.is`). */
+/** Selects part of the view's state, and re-renders the component when that part changes (by `Object.is`). */
 export const useView = <T>(view: View, select: (state: ViewState) => T): T => {
   const [, redraw] = useState<{ readonly part: T }>()
   const part = select(view.state)
@@ -176,7 +176,7 @@ const readWindow = (address: string): { from?: number; to?: number } => {
   return defined({ from: ns('from'), to: ns('to') })
 }
 
-/** Fields that make no sense are ignored: people type and shorten addresses. */
+/** Ignores invalid fields, because people edit URLs by hand. */
 const readAddress = (address: string): Pick<ViewState, 'op' | 'filter'> => {
   const fields = fieldsOf(address)
   const process = numberIn(fields, 'process')

@@ -1,4 +1,4 @@
-/** Decodes the history and searches its texts beside the page, which stays responsive meanwhile. */
+/** A web worker that decodes the history and searches its strings, so that the page stays responsive. */
 import { decodeOperations } from '../operations/decode.ts'
 import { findTexts, type OperationData, type TextData } from '../operations/operations.ts'
 import { inflate } from './data/inflate.ts'
@@ -11,7 +11,7 @@ export type WorkerRequest =
 
 export type WorkerMessage =
   | { readonly done: number; readonly of: number }
-  /** All that could be read; `damage` says why the rest could not. */
+  /** The operations that could be decoded. `damage` says why the rest could not. */
   | { readonly data: OperationData; readonly damage: string | undefined }
 
 let text: TextData = { all: '', starts: new Float64Array(1) }

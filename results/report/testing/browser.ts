@@ -1,6 +1,6 @@
 /**
- * Reports in headless Chromium, opened from a file as people open them, with everything that the browser
- * complained about: errors, warnings of the page's policy, requests that leave the file.
+ * Opens reports from `file://` in headless Chromium, as users do, and collects errors, Content-Security-Policy warnings and
+ * network requests.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,12 +15,12 @@ export interface OpenedReport {
 }
 
 export interface Opening {
-  /** The fragment of the address, with its `#`. */
+  /** The URL fragment, including `#`. */
   readonly address?: string
   readonly colorScheme?: 'light' | 'dark'
 }
 
-/** For the tests of a file: a browser that opens the text of a report and goes when they are over. */
+/** Starts a browser for one test file and closes it afterwards. Returns a function that opens a report's HTML. */
 export const reportBrowser = () => {
   let browser: Browser
   let folder = ''

@@ -1,4 +1,4 @@
-/** Headless Chromium as tests and screenshots start it: nothing of its own goes out. */
+/** Launches headless Chromium for tests and screenshots, with its background network traffic disabled. */
 import { type Browser, chromium, type Page } from 'playwright-core'
 
 const quiet = [
@@ -9,10 +9,10 @@ const quiet = [
 export const launched = (): Promise<Browser> =>
   chromium.launch({ executablePath: '/usr/bin/chromium', args: quiet })
 
-/** Polls from outside: Playwright's own waiting evaluates strings, which the pages' policies forbid. */
+/** Options for `expect.poll`. Playwright's own polling evaluates strings, which the Content-Security-Policy forbids. */
 export const patience = { timeout: 30_000 }
 
-/** All that the browser complains about from now on: errors, its policy's warnings, requests to strangers. */
+/** Collects console messages, page errors and external requests from now on. The returned array keeps growing. */
 export const complaintsAbout = (
   page: Page,
   isOwn: (address: string) => boolean,

@@ -1,4 +1,4 @@
-/** The operations of a history as the page has them, written to a report's blocks and read again. */
+/** Encodes a history into report blocks and decodes it again, to get the operations that the page would see. */
 import type { History } from '../../../checkers/core/history/history.ts'
 import { decodeOperations } from '../operations/decode.ts'
 import { operationBlocks } from '../operations/encode.ts'

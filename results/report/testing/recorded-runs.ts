@@ -1,7 +1,7 @@
 /**
- * Runs that schism recorded from real systems, as reports are made of them: planned by what plans runs and judged
- * by what judges them. One was kept whole, with its logs; of the others the history alone was, and the plan is made
- * again from the command that stands in the README beside them.
+ * Loads runs recorded from real systems as report inputs, using the harness's own planner and checkers. One run was saved
+ * in full, with its logs. For the others only the history was saved, so the plan is rebuilt from the command in the README
+ * next to them.
  */
 import { join } from 'node:path'
 import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
@@ -94,7 +94,7 @@ const judged = async (
   notes: readonly string[],
 ): Promise<VerdictRecord> => {
   const workload = await loadPlugIn('workloads', run.workload)
-  // These runs ended without the probe that shows that the system serves again.
+  // These runs were recorded without the final recovery probe, so skip its checker.
   const { 'run-recovery': _, ...own } = planWorkload(run, workload!).checkers
   const checkers: Readonly<Record<string, Checker>> = { ...own, availability }
   const verdicts = Object.entries(checkers).map(

@@ -1,6 +1,4 @@
-/**
- * What became of the elements, by the time at which they were added: stacked areas, each with a pattern of its own.
- */
+/** Charts element fates (ok, late, unknown, lost) by time of add, as stacked areas. */
 import type uPlot from 'uplot'
 import type { Fate, FatePlot } from '../../fates.ts'
 import { count } from '../../text.ts'
@@ -11,7 +9,7 @@ import { timeOptions } from './plot.ts'
 import { TimeChart } from './time-chart.tsx'
 
 interface FateGroup {
-  /** The class `fate-NAME` of its swatch. */
+  /** The legend's swatch has the CSS class `fate-NAME`. */
   readonly name: string
   readonly fates: readonly Fate[]
   readonly colour: string
@@ -57,7 +55,7 @@ export const FateChart = ({ fates, timeline, view, height }: FateChartProps) => 
   )
 }
 
-/** Sums from the bottom up, the highest first: each area covers the one before. */
+/** Returns cumulative sums, tallest first, so that each area is painted over the previous one. */
 const stackedData = ({ x, counts, stepS }: FatePlot): uPlot.AlignedData => {
   const stacked = groups.map((_, top) => {
     const below = groups.slice(0, top + 1).flatMap(({ fates }) => fates)
@@ -76,7 +74,7 @@ const areaStyle = (group: FateGroup): uPlot.Series => ({
 
 const TILE = 6
 
-/** A pattern on the page's ground, so that the area below does not show through. */
+/** Patterns have an opaque background, so that the area behind does not show through. */
 const fillOf = (
   canvas: CanvasRenderingContext2D,
   { colour: name, pattern }: FateGroup,

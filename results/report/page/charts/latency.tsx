@@ -1,6 +1,6 @@
 /**
- * The latency of every operation on a logarithmic axis, a point for each, in the shapes of the outcomes. Points that
- * would cover each other are drawn once, so the time to draw depends on the size of the chart.
+ * A scatter plot of every operation's latency on a logarithmic axis, with one shape per outcome. Points on the same pixel
+ * are drawn once, so the chart's size bounds the number of shapes.
  */
 import type uPlot from 'uplot'
 import type { Operations } from '../../operations/operations.ts'
@@ -16,7 +16,7 @@ import { TimeChart } from './time-chart.tsx'
 export const latencyText = (ms: number): string =>
   ms >= 1000 ? `${Number((ms / 1000).toPrecision(2))} s` : `${Number(ms.toPrecision(2))} ms`
 
-/** From the fastest to the slowest latency, ms, with room for the names of faults above. */
+/** Returns the y range in ms: all latencies, plus headroom for the fault labels. */
 export const latencyRange = ({ columns, length }: Operations, endNs: number): [number, number] => {
   let low = 1
   let high = 1

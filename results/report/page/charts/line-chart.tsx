@@ -1,7 +1,4 @@
-/**
- * Charts of stepped lines over time. Each line has a colour and a dash of its own, so that colour is not all that
- * tells them apart.
- */
+/** Step charts over time. Lines differ in dash pattern as well as colour. */
 import type { ComponentChildren } from 'preact'
 import uPlot from 'uplot'
 import type { NodeSeries } from '../../node-series.ts'
@@ -12,7 +9,7 @@ import type { View, Window } from '../view-state.ts'
 import { type Axis, timeOptions } from './plot.ts'
 import { type ChartText, TimeChart } from './time-chart.tsx'
 
-/** Colours and dashes of the classes `line-0` … in the style sheet; later lines begin again. */
+/** Matches the classes `line-0` … in the style sheet. Further lines cycle through these styles. */
 const LINES = [
   { name: 'ok', dash: [] },
   { name: 'fail', dash: [6, 4] },
@@ -22,12 +19,12 @@ const LINES = [
   { name: 'bad', dash: [3, 2] },
 ] as const
 
-/** From zero to a bit above the highest value, so that the names of faults have room. */
+/** A scale from zero, with headroom for the fault labels. */
 export const fromZero: uPlot.Scale = {
   range: (_, __, most) => [0, Math.max(1e-9, most ?? 1) * 1.4],
 }
 
-/** What every chart of a panel is given. */
+/** Props shared by all charts of a panel. */
 export interface ChartContext {
   readonly timeline: TimelineData
   readonly view: View
@@ -46,7 +43,7 @@ interface LineChartProps extends ChartText, ChartContext, Pick<Axis, 'format'> {
   readonly data: (window: Window) => LineData
   /** What `data` depends on. */
   readonly inputs: readonly unknown[]
-  /** Marks on the axis, if they are not those that uPlot chooses. */
+  /** Overrides uPlot's ticks on the y axis. */
   readonly marks?: readonly number[]
   readonly children?: ComponentChildren
 }
@@ -101,8 +98,8 @@ const withMarks = (axis: uPlot.Axis, marks: readonly number[]): uPlot.Axis => {
 }
 
 /**
- * How far the nodes' clocks were ahead. The scale is linear around zero and logarithmic beyond, so that milliseconds
- * and days are visible together.
+ * Charts each node's clock offset. The scale is linear near zero and logarithmic beyond, so that it shows both milliseconds
+ * and days.
  */
 export const ClockChart = ({
   clocks,
@@ -110,7 +107,7 @@ export const ClockChart = ({
 }: ChartContext & { readonly clocks: NodeSeries }) => {
   const { x, nodes } = clocks
   const most = Math.max(10, ...nodes.flatMap(({ values }) => values.map((ms) => Math.abs(ms ?? 0))))
-  // The names of the faults are above, in a third of the height.
+  // Reserve the top third for the fault labels.
   const edge = Math.asinh(most * 2)
   const units = [10, 1000, 60_000, 3_600_000, 86_400_000].filter((ms) => ms <= most * 2)
   const marks = units.filter((_, at) => units.length < 3 || (units.length - at) % 2 === 1)

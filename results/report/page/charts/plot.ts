@@ -1,6 +1,6 @@
 /**
- * The common part of the charts: the axis of time, faults as bands, changes of leader as lines. Bands and lines are
- * elements over the canvas, so they follow the colour scheme and screen readers can read them.
+ * uPlot options shared by all charts: the time axis, faults as bands, and leader changes as lines. Bands and lines are DOM
+ * elements, so they follow the colour scheme and screen readers can read them.
  */
 import type uPlot from 'uplot'
 import type { TimelineData } from '../../page-data.ts'
@@ -8,7 +8,7 @@ import { describeLeaderChange } from '../../run-events.ts'
 import { colour } from '../canvas.ts'
 
 export interface Axis {
-  /** How a value reads on the axis. */
+  /** Formats a tick label. */
   readonly format: (value: number) => string
   readonly scale: uPlot.Scale
   /** px */
@@ -53,7 +53,7 @@ export const timeOptions = (
   }
 }
 
-/** Lines at 1, 10, 100 … of a logarithmic axis, and none behind the names at the top. */
+/** Keeps only powers of ten on a logarithmic axis, and drops the grid lines behind the labels at the top. */
 const gridLines: uPlot.Axis.Filter = (plot, splits) => {
   const { distr, min = 0, max = 1 } = plot.scales.y!
   const scaled = distr === 3 ? Math.log10 : Number
@@ -79,7 +79,7 @@ const addBands = (plot: uPlot, { faults, leaderChanges }: TimelineData): void =>
   )
 }
 
-/** A name may take the room until the next one begins. */
+/** Positions the bands and lines. Each label may extend to the start of the next one. */
 const placeBands = (plot: uPlot, { faults, leaderChanges }: TimelineData): void => {
   const elements = plot.under.children as HTMLCollectionOf<HTMLElement>
   const x = (ns: number) => plot.valToPos(ns / 1e9, 'x')

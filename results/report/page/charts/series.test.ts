@@ -8,7 +8,7 @@ import { answered, latencyQuantiles, placesIn, rates, type Series } from './seri
 const ms = 1e6
 const all = ({ columns }: Operations, f?: number) => ({ columns, f, endNs })
 
-/** Operations that follow each other, a process each: when they begin, how long they take, how they end. */
+/** A random operation with its own process: start time, duration and outcome. */
 const operation = fc.record({
   at: fc.integer({ min: 0, max: 9_999 }),
   took: fc.integer({ min: 1, max: 3_000 }),
@@ -64,7 +64,7 @@ describe('over the whole run', () => {
     })
   })
 
-  test('what was answered is ok or refused without an error, of what began in the bin', () => {
+  test('availability is the share of invocations per bin that were ok or failed without an error', () => {
     property((drawn, operations) => {
       const { x, y, stepS } = answered(all(operations), whole)
       x.slice(0, -1).forEach((from, bin) => {
@@ -77,7 +77,7 @@ describe('over the whole run', () => {
     })
   })
 
-  test('the maximum is the slowest operation, the median one of the bin, and nothing exceeds it', () => {
+  test('quantiles are ordered, the median is an observed latency, and max is the slowest one', () => {
     property((drawn, operations) => {
       const { y } = latencyQuantiles(all(operations), whole, 'ok')
       const took = drawn.filter(({ end }) => end === 'ok').map((one) => one.took)
@@ -94,7 +94,7 @@ describe('over the whole run', () => {
   })
 })
 
-test('bins lie at the same places however the window is moved', () => {
+test('bin boundaries stay fixed when the window is panned', () => {
   const shown = all(operationsOf(historyOf([{ at: 5000, took: 10, end: 'ok', f: 'read' }])))
   const at = (from: number) => rates(shown, { from: from * ms, to: (from + 3000) * ms })
   const [here, there] = [at(4000), at(4123)]
@@ -103,11 +103,11 @@ test('bins lie at the same places however the window is moved', () => {
     for (const from of x)
       expect(Math.abs(from / stepS - Math.round(from / stepS))).toBeLessThan(1e-6)
   expect(here.x.filter((from) => there.x.includes(from)).length).toBeGreaterThan(100)
-  // As people write them: 0.3 and not 0.30000000000000004.
+  // Boundaries are rounded: 0.3, not 0.30000000000000004.
   for (const { x } of [here, there]) expect(x).toEqual(x.map((from) => Number(from.toFixed(6))))
 })
 
-test('bins reach as far again as the window on both sides of it, within the run', () => {
+test('bins extend one window length to each side, clipped to the run', () => {
   const shown = all(operationsOf(historyOf([{ at: 5000, took: 10, end: 'ok', f: 'read' }])))
   const reach = (from: number, to: number) => {
     const { x } = rates(shown, { from: from * 1e9, to: to * 1e9 })
@@ -118,7 +118,7 @@ test('bins reach as far again as the window on both sides of it, within the run'
   expect(reach(9, 13)).toEqual([5, 13])
 })
 
-test('a quantile is the value that so many are not above', () => {
+test('quantiles use the nearest rank, without interpolation', () => {
   const drawn = [4, 1, 3, 2].map((took, nth) => ({ at: nth, took, end: 'ok', f: 'read' }) as const)
   const { y } = latencyQuantiles(all(operationsOf(historyOf(drawn))), whole, 'ok')
   expect(y.map(([first]) => first)).toEqual([2, 4, 4, 4])

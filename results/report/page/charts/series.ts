@@ -1,6 +1,6 @@
 /**
- * The data of the charts, computed from the operations for a window of time. Bins begin at whole multiples of their
- * length, so that a chart does not tremble while it is moved.
+ * Computes chart series from the operations in a time window. Bins are aligned to multiples of their width, so that a chart
+ * does not jitter while it is panned.
  */
 import { findQuantile } from '../../../../checkers/shared/quantiles.ts'
 import { lowerBound, roundStep } from '../../numbers.ts'
@@ -8,7 +8,7 @@ import { FAIL, NONE, OK, type OperationColumns } from '../../operations/operatio
 import type { Outcome } from '../elements.tsx'
 import type { Window } from '../view-state.ts'
 
-/** Values at the beginnings of bins, s; the last value is repeated at the end of the last bin. */
+/** `x` holds each bin's start in seconds. A final point repeats the last value at the end of the last bin. */
 export interface Series {
   readonly stepS: number
   readonly x: readonly number[]
@@ -18,7 +18,7 @@ export interface Series {
 /** What a chart shows: all operations, or those of one kind. */
 export interface OperationsOfKind {
   readonly columns: OperationColumns
-  /** Number of the kind's `f`; undefined for all. */
+  /** Index into `fs`; undefined selects all operations. */
   readonly f: number | undefined
   /** The end of the run. */
   readonly endNs: number
@@ -29,7 +29,7 @@ export const matchesKind = ({ columns, f }: OperationsOfKind, place: number): bo
 
 const BINS = 160
 
-/** Bins over a window and as much again on both sides of it, within the run. */
+/** Bins that cover the window plus one window length on each side, clipped to the run. */
 class Bins {
   readonly stepS: number
   readonly first: number
@@ -44,12 +44,12 @@ class Bins {
     this.size = Math.max(1, last - this.first)
   }
 
-  /** Number of the bin that a time is in; it may be outside of all. */
+  /** Returns the index of the bin that contains a time. The index may be out of range. */
   at(ns: number): number {
     return Math.floor(ns / 1e9 / this.stepS) - this.first
   }
 
-  /** Visits the operations of a kind that were invoked in the bins, with the number of their bin. */
+  /** Calls `visitor` for each matching operation that was invoked within the bins. */
   visit(shown: OperationsOfKind, visitor: (place: number, bin: number) => void): void {
     const { first, size, stepS } = this
     const window = { from: first * stepS * 1e9, to: (first + size) * stepS * 1e9 }
@@ -76,15 +76,15 @@ export const rates = (shown: OperationsOfKind, window: Window): Series => {
   const { to, outcome } = shown.columns
   for (let place = 0; place < to.length; place++) {
     const bin = bins.at(to[place]!)
-    // An operation that never completed is behind all bins.
+    // An operation that never completed ends at Infinity, which is in no bin.
     if (bin >= 0 && bin < bins.size && matchesKind(shown, place)) counts[outcome[place]!]![bin]!++
   }
   return bins.series(counts.map((column) => column.map((n) => n / bins.stepS)))
 }
 
 /**
- * The percentage of operations that were answered, by the time of invocation: ok, or fail without an error, as the
- * checker `availability` counts. Null if there were none. O(operations of the bins).
+ * Returns the percentage of operations answered, by invocation time. As in the `availability` checker, answered means ok,
+ * or fail without an error. Empty bins are null. O(operations in the bins).
  */
 export const answered = (shown: OperationsOfKind, window: Window): Series => {
   const bins = new Bins(window, shown.endNs)
@@ -101,9 +101,7 @@ export const answered = (shown: OperationsOfKind, window: Window): Series => {
 const QUANTILES = [0.5, 0.95, 0.99, 1]
 export const quantileNames = ['p50', 'p95', 'p99', 'max'] as const
 
-/**
- * Quantiles of the latencies of one outcome, ms, by the time of invocation. O(n log n) in the operations of a bin.
- */
+/** Returns latency quantiles in ms for one outcome, by invocation time. O(n log n) for a bin of n operations. */
 export const latencyQuantiles = (
   shown: OperationsOfKind,
   window: Window,
@@ -122,7 +120,7 @@ export const latencyQuantiles = (
   )
 }
 
-/** The places of the operations invoked in a window, as [first, end]. O(log operations). */
+/** Returns the rows [first, end) of the operations invoked in a window. O(log operations). */
 export const placesIn = ({ from }: OperationColumns, window: Window): [number, number] => [
   lowerBound(from, window.from),
   lowerBound(from, window.to + 1),
@@ -132,7 +130,7 @@ export const placesIn = ({ from }: OperationColumns, window: Window): [number, n
 export const outcomeOf = ({ outcome }: OperationColumns, place: number): Outcome =>
   outcome[place] === OK ? 'ok' : outcome[place] === FAIL ? 'fail' : 'info'
 
-/** No other process answers faster, and a logarithmic axis has no zero. */
+/** A floor for latencies, because a logarithmic axis has no zero. Real round trips are slower than this. */
 const FASTEST_MS = 0.01
 
 /** How long an operation took, or had taken when the run ended. */

@@ -1,6 +1,6 @@
 /**
- * A chart on the page's axis of time. It shows the window that all panels share, and moves that window when somebody
- * drags in it or uses the keyboard. Its data is computed when it comes into view.
+ * A chart of the time window that all panels share. Dragging or pressing keys in the chart moves that window. The data is
+ * computed when the chart scrolls into view.
  */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
@@ -13,7 +13,7 @@ import './time-chart.css'
 export interface ChartText {
   readonly id: string
   readonly title: string
-  /** What it shows, in one sentence for screen readers. */
+  /** A one-sentence description for screen readers. */
   readonly says: string
 }
 
@@ -21,9 +21,9 @@ interface TimeChartProps extends ChartText {
   readonly view: View
   readonly options: (place: HTMLElement) => uPlot.Options
   readonly data: (window: Window) => uPlot.AlignedData
-  /** What `options` and `data` depend on: the chart is made anew when one of these changes. */
+  /** The dependencies of `options` and `data`. The chart is rebuilt when one changes. */
   readonly inputs: readonly unknown[]
-  /** The legend, and choices. */
+  /** The legend and any controls. */
   readonly children: ComponentChildren
 }
 
@@ -54,7 +54,7 @@ export const TimeChart = (props: TimeChartProps) => {
   )
 }
 
-/** Keeps a chart and the page's window of time in step, until the returned function is called. */
+/** Keeps a chart in sync with the page's time window. Returns a cleanup function. */
 const connect = (
   plot: uPlot,
   place: HTMLElement,
@@ -62,7 +62,7 @@ const connect = (
   data: TimeChartProps['data'],
 ): (() => void) => {
   place.tabIndex = 0
-  // The observer below reports at once whether it is.
+  // The IntersectionObserver below sets the real value right away.
   let isInView = false
   let isStale = true
   const isInStep = () => {
@@ -93,7 +93,7 @@ const connect = (
     ([entry]) => {
       isInView = entry?.isIntersecting ?? true
       if (isInView) showWindow()
-      // Charts that are only scrolled past are never filled.
+      // The delay avoids computing data for charts that the reader only scrolls past.
       setTimeout(fill, 90)
     },
     { rootMargin: '400px' },

@@ -1,7 +1,7 @@
-/** The report's bulky data, by name. */
+/** Reads the report's attachments by name. */
 import { inflate } from './inflate.ts'
 
-/** The page is drawn before the browser has read the file to its end. */
+/** The page renders before the browser has parsed the whole file, so the blocks may not exist yet. */
 const parsed = new Promise<void>((done) => {
   if (document.readyState !== 'loading') done()
   else document.addEventListener('DOMContentLoaded', () => done())
@@ -14,6 +14,6 @@ export const blocksOf = async (name: string): Promise<readonly string[]> => {
   return [...blocks].map(({ textContent }) => textContent)
 }
 
-/** The text of an attachment, whole. @throws when it is damaged */
+/** Inflates and joins all blocks of an attachment. @throws if a block is corrupt */
 export const attachmentText = async (name: string): Promise<string> =>
   (await Promise.all((await blocksOf(name)).map((block) => inflate(block).text()))).join('')

@@ -1,4 +1,4 @@
-/** Starts the page's worker, which decodes and searches the history, and passes on what it answers. */
+/** Starts the worker that decodes and searches the history, and exposes its results to the components. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Operations } from '../../operations/operations.ts'
 import type { PageData } from '../../page-data.ts'
@@ -16,7 +16,7 @@ export const useRunData = (page: PageData): RunData => {
   })
   const [worker, setWorker] = useState<Worker>()
   useEffect(() => {
-    // The first screen is drawn before the worker takes processor time.
+    // Render the first screen before the worker competes for the CPU.
     const frame = requestAnimationFrame(() =>
       setWorker(startWorker(page.timeline.operations, setHistory)),
     )

@@ -1,4 +1,4 @@
-/** When the violation became inevitable: the share of branches from each moment that still show it, over the faults. */
+/** Shows when the violation became inevitable: for each branch point, the share of branches that still reproduce it. */
 import { Table } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
 

@@ -1,7 +1,4 @@
-/**
- * Charts on the page's axis of time: what clients measured, and the clocks, replicas and elements if the run has
- * them.
- */
+/** The charts panel: latency, throughput and availability, plus clocks, replicas and elements if the run has them. */
 import { useMemo, useState } from 'preact/hooks'
 import type { Operations } from '../../operations/operations.ts'
 import { count, line } from '../../text.ts'

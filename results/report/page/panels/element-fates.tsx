@@ -1,4 +1,4 @@
-/** What became of each element, the lost ones first: when it was added, acknowledged and read. */
+/** Lists the fate of each element and when it was added, acknowledged and read. Wrong and lost elements come first. */
 import './element-fates.css'
 import type { Fate } from '../../fates.ts'
 import { count } from '../../text.ts'

@@ -1,4 +1,4 @@
-/** Why operations failed or had no answer. Errors that differ only in numbers or ids are one row. */
+/** Lists the errors of fail and info operations. Errors that differ only in numbers or IDs share a row. */
 import type { ErrorGroup } from '../../errors.ts'
 import { count, line, seconds } from '../../text.ts'
 import { Sign, Table } from '../elements.tsx'
@@ -30,7 +30,7 @@ export const Errors = ({ data: { page }, view }: PanelProps) =>
     />
   )
 
-/** Filters the timeline by the longest part of the error that all of them have. */
+/** Filters the timeline by the longest fixed part of the group's error message. */
 const showAll = (view: View, { f, outcome, error }: ErrorGroup): void => {
   const [longest = ''] = error.split('…').sort((a, b) => b.length - a.length)
   const query = line(longest.trim(), 80)

@@ -58,7 +58,7 @@ interface EvidenceProps {
   readonly text: string
 }
 
-/** A sign and a word: neither depends on colour. */
+/** Uses a symbol and a word, so that the result does not depend on colour. */
 const Evidence = ({ isShown, word, text }: EvidenceProps) => (
   <>
     {`${isShown ? '✓' : '✕'} ${word}. `}

@@ -4,7 +4,7 @@ import type { LogLine } from '../../log-excerpt.ts'
 import { counted, seconds } from '../../text.ts'
 
 interface LogRowProps extends LogLine {
-  /** How many lines of the node were left out before this one. */
+  /** How many of this node's lines were omitted just before this one. */
   readonly omitted?: number
   /** Called when the time is clicked. */
   readonly onTime?: (at: number) => void

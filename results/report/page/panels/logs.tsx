@@ -1,6 +1,6 @@
 /**
- * What the nodes printed in the window of time, all nodes in one order, with faults and the selected operation
- * between the lines. If only a part of a log was kept, the panel says how much was left out.
+ * Shows the logs of all nodes for the current time window, merged by time, with markers for faults and the selected
+ * operation. If a log was excerpted, the panel says how much was omitted.
  */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { LogLine } from '../../log-excerpt.ts'
@@ -13,20 +13,20 @@ import { LogRow } from './log-row.tsx'
 
 interface TimedLine extends LogLine {
   readonly at: number
-  /** How many lines of the node were left out before this one. */
+  /** How many of this node's lines were omitted just before this one. */
   readonly omitted: number
 }
 
-/** A moment that is marked between the lines. */
+/** A marker row between log lines. */
 interface Mark {
   readonly kind: 'fault' | 'selected'
   readonly at: number
   readonly text: string
 }
 
-/** How many rows are shown at first, and how many more each time. */
+/** The number of rows shown initially, and added by each "Show more". */
 const ROWS = 300
-/** How much is shown before and after a line whose time was clicked. */
+/** Clicking a line's time zooms to this much on either side of it. */
 const NEAR_NS = 1e9
 
 export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
@@ -42,7 +42,7 @@ export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
       (node === '' || own === node) &&
       text.toLowerCase().includes(query.toLowerCase()) &&
       (!onlyTrouble || trouble === true)
-    // The whole run includes what nodes printed before clients started.
+    // When zoomed out fully, also show the lines from before the first operation.
     const isInWindow = ({ at }: { readonly at: number }) =>
       view.showsAll || (at >= window.from && at <= window.to)
     const found = lines instanceof Error ? [] : lines?.filter(isInWindow).filter(isShown)
@@ -106,7 +106,7 @@ export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
   )
 }
 
-/** The lines of all nodes by time; undefined while they are read, or the reason why they cannot be. */
+/** Returns the lines of all nodes in time order, undefined while loading, or the error if loading failed. */
 const useLines = (): readonly TimedLine[] | Error | undefined => {
   const [lines, setLines] = useState<readonly TimedLine[] | Error>()
   useEffect(() => {
@@ -118,7 +118,7 @@ const useLines = (): readonly TimedLine[] | Error | undefined => {
   return lines
 }
 
-/** The attachment has a JSON list of lines for each node. A line without a time belongs to the line before it. */
+/** The attachment holds one JSON array of lines per node. A line without a timestamp inherits the previous line's. */
 const mergeLogs = (text: string): readonly TimedLine[] =>
   text
     .split('\n')

@@ -1,6 +1,6 @@
 /**
- * The messages in the window of time as a sequence diagram: a column for each node, time downwards. While the window shows the
- * whole run, the diagram begins at the selected operation or at the proof. It reads only as much of the log as it shows.
+ * Shows the messages in the time window as a sequence diagram, with one column per node and time running down. When zoomed
+ * out fully, the diagram starts at the selected operation or at the proof. The log is inflated only as far as needed.
  */
 import './messages.css'
 import { useEffect, useState } from 'preact/hooks'
@@ -15,14 +15,14 @@ import { MarkRow, marksOf } from './logs.tsx'
 
 interface Choice extends Window {
   readonly node: string
-  /** Words that a line must contain; with a minus sign, words that it must not contain. */
+  /** Words that a line must contain. A word with a leading minus excludes lines instead. */
   readonly query: string
   readonly showsRepeats: boolean
 }
 
-/** How many rows are shown at first, and how many more each time. */
+/** The number of rows shown initially, and added by each "Show later messages". */
 const ROWS = 200
-/** How much is shown before and after a line whose time was clicked. */
+/** Clicking a line's time zooms to this much on either side of it. */
 const NEAR_NS = 5e7
 /** Times in the log are rounded to this. */
 const PRECISION_NS = 1000

@@ -1,4 +1,4 @@
-/** The panels of the report in a browser, on runs that schism recorded and on the ways in which a run can end. */
+/** Tests the report's panels in a browser, on recorded runs and on each way in which a run can end. */
 
 import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'
@@ -21,7 +21,7 @@ const opened = reportBrowser()
 let page: Page
 let complaints: readonly string[]
 
-/** Opens a report; what it complains about is collected. */
+/** Opens a report and collects its browser errors in `complaints`. */
 const open = async (input: PageInput): Promise<void> => {
   const html = await htmlReport(input)
   await page?.close()
@@ -41,7 +41,7 @@ const shown = async (chart: string): Promise<void> => {
   await expect.poll(() => pixels(chart, 'ok'), patience).toBeGreaterThan(100)
 }
 
-/** A chart's pixels that are near a colour of the style. */
+/** Counts a chart's pixels that are close to a colour from the style sheet. */
 const pixels = (chart: string, colour: string): Promise<number> =>
   page.evaluate(`{
     const style = getComputedStyle(document.documentElement)
@@ -57,10 +57,10 @@ const pixels = (chart: string, colour: string): Promise<number> =>
     near
   }`)
 
-describe('a run of Redis that lost what it acknowledged', () => {
+describe('the report of a Redis run that lost acknowledged writes', () => {
   beforeAll(() => openRecorded('redis-sentinel-set'))
 
-  test('says so first, with its proof, the faults then and the command', async () => {
+  test('leads with the loss, its proof, the active faults and the repeat command', async () => {
     expect(await page.textContent('h1')).toContain('lost 615 of 833 acknowledged adds')
     expect(await texts('#verdict .claims dt')).toEqual(['Promised'])
     expect(await count('#verdict svg.drawing .bar')).toBe(2)
@@ -74,7 +74,7 @@ describe('a run of Redis that lost what it acknowledged', () => {
   })
 
   test.each([800, 1280, 1920])(
-    'shows the contradiction, and what became of the elements, on a first screen %d px wide',
+    'fits the contradicting read and the fate chart on a first screen %d px wide',
     async (width) => {
       await page.setViewportSize({ width, height: 900 })
       const boxOf = async (what: string) => (await page.locator(what).boundingBox())!
@@ -94,7 +94,7 @@ describe('a run of Redis that lost what it acknowledged', () => {
     },
   )
 
-  test('shows on its charts what was lost, and when', async () => {
+  test('draws all charts, including the lost elements', async () => {
     expect(await texts('#charts h3')).toEqual([
       'Latency of each operation',
       'Latency quantiles',
@@ -111,14 +111,14 @@ describe('a run of Redis that lost what it acknowledged', () => {
     expect(await texts('#availability .band')).toEqual(['partition #1\nr1'])
   })
 
-  test('tells the fate of each element, and shows its add', async () => {
+  test('lists a lost element first, with a button that selects its add', async () => {
     const [first] = await texts('#fates tbody tr')
     expect(first).toMatch(/^218\t✕ lost\t#\d+\t8\.774 s\t8\.790 s\t\S+ s\t\S+ s$/)
     await page.click('#fates tbody tr:first-child button')
     await expect.poll(() => address().get('op'), patience).toMatch(/^\d+$/)
   })
 
-  test('has the logs of its nodes in its own time, narrowed by window, node and words', async () => {
+  test('shows node logs on the clock of the run, filtered by text, node and window', async () => {
     expect(await texts('#logs option')).toEqual(['all', 'r1', 'r2', 'r3', 's1', 's2', 's3'])
     expect(await page.textContent('#logs .log-mark.fault')).toContain('partition #1 on r1 begins')
     const lines = () => count('#logs .log-line')
@@ -135,7 +135,7 @@ describe('a run of Redis that lost what it acknowledged', () => {
     expect(new Set(await texts('#logs .log-node'))).toEqual(new Set(['r2']))
     await page.click('#faults tbody button')
     const from = () => Number(address().get('from'))
-    // A fifth of the fault's length before it.
+    // The window starts a fifth of the fault's duration before the fault.
     await expect.poll(from, patience).toBeCloseTo((await fault()).begun, 1)
     const times = async () => (await texts('#logs .log-time')).map(Number.parseFloat)
     await expect.poll(async () => Math.min(...(await times())) >= from(), patience).toBe(true)
@@ -150,10 +150,10 @@ describe('a run of Redis that lost what it acknowledged', () => {
   }
 })
 
-describe('a run of Redis that was not linearizable', () => {
+describe('the report of a non-linearizable Redis run', () => {
   beforeAll(() => openRecorded('redis-replica-reads'))
 
-  test('says which levels it keeps and breaks, each with a proof', async () => {
+  test('lists the satisfied and violated levels, with a proof for each violated one', async () => {
     expect(await texts('#verdict .claims dd')).toEqual([
       expect.stringContaining('linearizable'),
       'no level',
@@ -165,14 +165,14 @@ describe('a run of Redis that was not linearizable', () => {
     expect(complaints).toEqual([])
   })
 
-  test('shows how far an order comes, with the states, and what has no place in it', async () => {
+  test('shows the linearizable prefix with its states, and the operation that does not fit', async () => {
     const states = await texts('#partial tbody tr:not(.marked) td:nth-last-child(3)')
     expect(states.length).toBeGreaterThan(3)
     expect(states.every((state) => state !== '')).toBe(true)
     expect(await texts('#partial tr.marked td:nth-last-child(3)')).toEqual(['✕ does not fit'])
   })
 
-  test('can be walked by keyboard: a bar of the drawing selects its operation', async () => {
+  test('supports the keyboard: Enter on a bar selects its operation and + zooms a chart', async () => {
     await page.focus('#verdict .bar-group')
     await page.keyboard.press('Enter')
     await expect.poll(() => address().get('op'), patience).toMatch(/^\d+$/)
@@ -184,7 +184,7 @@ describe('a run of Redis that was not linearizable', () => {
   })
 })
 
-test('a valid run of etcd says what it kept, and groups its errors', async () => {
+test('the report of a valid etcd run has no proof, and groups its errors', async () => {
   await openRecorded('etcd')
   expect(await page.textContent('.badge')).toBe('VALID')
   expect(await texts('#verdict .claims dt')).toEqual(['Promised', 'Keeps', 'Found'])
@@ -195,7 +195,7 @@ test('a valid run of etcd says what it kept, and groups its errors', async () =>
   expect(complaints).toEqual([])
 })
 
-test('transactions in a cycle are a graph with the reasons on its edges', async () => {
+test('a transaction cycle is drawn as a graph, with a reason for each edge', async () => {
   const history = historiesOf('list-append').concurrent('ax1ry1', 'ax2ay1', 'rx12ry1')
   const found = listAppend('serializable')(history, unlimited)
   const { run } = sampleRun('set')
@@ -217,7 +217,7 @@ test('transactions in a cycle are a graph with the reasons on its edges', async 
   expect(complaints).toEqual([])
 })
 
-test('whatever a system answers and its nodes print is text in every panel', async () => {
+test('hostile responses and log lines are rendered as text in every panel', async () => {
   const nasty = '</script><img src=x onerror="document.title=1"><b>\u202e\u0000שלום 😀'
   const call = (process: number, at: number, f: string, value: unknown, error?: string) => {
     const common = { process, f, key: nasty, node: nasty }
@@ -280,7 +280,7 @@ describe('a run without a verdict', () => {
   const { run, verdict, history } = sampleRun('register')
   const order = (): Promise<string[]> => texts('#verdict h2')
 
-  test('that is unknown says why and what to do, before anything else', async () => {
+  test('shows the reason and then advice if the result is unknown', async () => {
     const late = concludeWith('out-of-time', 'out of time: the limit is 60 s')
     await open({ run, history, verdict: { ...verdict, valid: 'unknown', ...late } })
     expect(await page.textContent('.badge')).toBe('UNKNOWN')
@@ -289,7 +289,7 @@ describe('a run without a verdict', () => {
     expect(complaints).toEqual([])
   })
 
-  test('that proves nothing is not taken for a valid one', async () => {
+  test('is labelled PROVES NOTHING if its fault had no effect', async () => {
     const reason = 'the fault partition #1 had no effect: 0 of 4 links were cut'
     await open({
       run,
@@ -301,7 +301,7 @@ describe('a run without a verdict', () => {
     expect(await page.textContent('.advice')).toContain('schism doctor')
   })
 
-  test('because the harness failed has its problems first, and what nodes printed', async () => {
+  test('shows the problems and then the last log lines if the harness failed', async () => {
     const problems = ['n2 was not ready within 60 s', 'the engine did not answer']
     const lines = [
       { node: 'n2', number: 1, at: 3e9, text: 'panic: <b>no</b> space left', trouble: true },

@@ -1,4 +1,4 @@
-/** The proofs in full, then the longest order of the operations, and the consistency levels. */
+/** Shows each proof in full, then the longest linearizable prefix and the consistency levels. */
 import { FactList } from '../elements.tsx'
 import { PartialOrder } from '../proof/partial-order.tsx'
 import { ProofDetails, ProofView } from '../proof/proof-view.tsx'

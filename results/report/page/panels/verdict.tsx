@@ -55,7 +55,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
               <p>
                 <button
                   type="button"
-                  // Not a link: the fragment of the address holds the view.
+                  // A link would overwrite the URL fragment, which holds the view state.
                   onClick={() => document.getElementById('proof')?.scrollIntoView()}
                 >
                   {others.length === 1
@@ -79,11 +79,11 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
 
 type Page = PanelProps['data']['page']
 
-/** Whether elements were lost: then the first screen shows how many, and when they had been added. */
+/** Whether elements were lost, in which case the first screen includes the chart of element fates. */
 export const showsLoss = ({ outcome, fates }: Page): boolean =>
   outcome === 'violation' && fates !== undefined && fates.totals.lost > 0
 
-/** Why there is no verdict, or what went wrong besides it, and what to do. */
+/** Shows harness problems, the reasons why checkers could not decide, and advice. */
 const Reasons = ({ outcome, provesNothing, reasons, lastLines, advice, problems }: Page) => {
   const block = (title: string, isShown: boolean, content: ComponentChildren, name = 'reasons') =>
     isShown ? (

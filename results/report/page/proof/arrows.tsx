@@ -6,7 +6,7 @@ export interface Point {
   readonly y: number
 }
 
-/** The markers that arrows end with. The drawings of a page may share them. */
+/** SVG arrowhead markers. All drawings on a page can share them. */
 export const ArrowHeads = () => (
   <defs>
     {['before', 'edge'].map((name) => (
@@ -31,7 +31,7 @@ interface EdgeArrowProps {
   readonly edge: DrawnEdge
   readonly from: Point
   readonly to: Point
-  /** The arrow bends towards this point, so that there and back are different lines. */
+  /** The curve's control point. Bending keeps the arrows A → B and B → A apart. */
   readonly bend: Point
 }
 

@@ -1,7 +1,7 @@
 /**
- * The operations of a proof as bars on the lanes of their processes, over an axis that keeps the order of time: with
- * the faults behind them, thin arrows for real-time order, thick ones for the edges of the proof, and a cross at the
- * operation that contradicts the others.
+ * Draws a proof's operations as bars, one lane per process, on an order-preserving time axis. Faults are background bands,
+ * thin arrows show real-time order, thick arrows show the proof's edges, and a cross marks the operation that contradicts
+ * the others.
  */
 import './drawing.css'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -24,11 +24,11 @@ interface DrawingProps {
   readonly view: View
 }
 
-/** Where things are in the drawing, px. */
+/** The drawing's dimensions in px. */
 interface Layout {
   readonly width: number
   readonly height: number
-  /** From a place on the axis (0 … 1). */
+  /** Converts a position on the axis (0 … 1) to px. */
   x(place: number): number
 }
 
@@ -106,7 +106,7 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
   )
 }
 
-/** To the side of an arrow between lanes, and above or below one within a lane. */
+/** Returns an arrow's control point: to the side if it crosses lanes, above or below if it stays in one. */
 const bendBetween = (a: Point, b: Point): Point => {
   const isSameLane = a.y === b.y
   const side = a.y < b.y || (isSameLane && a.x < b.x) ? 1 : -1
@@ -116,14 +116,14 @@ const bendBetween = (a: Point, b: Point): Point => {
   }
 }
 
-/** The drawing is laid out for the width that it has: scaled down, its text would be too small to read. */
+/** Measures the available width. Scaling down a fixed layout would make the text too small to read. */
 const useWidth = () => {
   const svg = useRef<SVGSVGElement>(null)
   const [width, setWidth] = useState(USUAL_WIDTH)
   useLayoutEffect(() => {
     const measure = () => {
       const { width: now } = svg.current!.getBoundingClientRect()
-      // In a folded part of the page the drawing has no width.
+      // The width is zero inside a collapsed section.
       if (now > 0) setWidth(Math.max(LEAST_WIDTH, Math.round(now)))
     }
     measure()
@@ -132,7 +132,7 @@ const useWidth = () => {
   return { svg, width }
 }
 
-/** The bars with their labels above them, cut to the room until the next label of the lane. */
+/** Draws the bars with their labels above. A label is truncated where the next bar in its lane starts. */
 const Bars = ({ drawing, view, layout }: DrawingProps & { readonly layout: Layout }) => {
   const { x, width } = layout
   const taken = drawing.lanes.map(() => x(0))
@@ -179,7 +179,7 @@ const Bars = ({ drawing, view, layout }: DrawingProps & { readonly layout: Layou
   })
 }
 
-/** Each moment has a tick; those with room have a label. */
+/** Draws a tick for each invocation and completion, and labels it if there is room. */
 const Ticks = ({
   drawing,
   layout,

@@ -1,7 +1,4 @@
-/**
- * A cycle as a graph: its operations on a ring, clockwise, an arrow for each "must come before" with its relation,
- * and the reasons below.
- */
+/** Draws a dependency cycle: the operations clockwise on a ring, a labelled arrow per edge, and the reasons below. */
 import type { DrawnEdge } from '../../drawing.ts'
 import type { Graph } from '../../graph.ts'
 import { shorten } from '../canvas.ts'
@@ -96,7 +93,7 @@ export const CycleGraph = ({ graph: { nodes, cycle, support }, view }: CycleGrap
   )
 }
 
-/** To the left of the way from `a` to `b`, which is outside of a ring read clockwise. */
+/** Returns a control point to the left of the line from `a` to `b`, which is outside a clockwise ring. */
 const bendOutside = (a: Point, b: Point): Point => {
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1
   const distance = Math.min(60, length / 5)

@@ -22,7 +22,7 @@ export const showOperation = (
 
 interface OperationButtonProps extends OperationPlace {
   readonly view: View
-  /** The `index` if absent. */
+  /** The button's label. Defaults to `#index`. */
   readonly text?: string
 }
 

@@ -1,7 +1,4 @@
-/**
- * The longest order of the operations that a checker found, with the state after each, and the operation that cannot
- * follow.
- */
+/** Shows the longest linearizable prefix, the state after each operation, and the operation that cannot be linearized. */
 import type { PartialView } from '../../partial-view.ts'
 import { count } from '../../text.ts'
 import type { View } from '../view-state.ts'

@@ -50,7 +50,7 @@ export const DrawingWithLegend = ({ proof: { drawing }, view }: ProofProps) =>
     </>
   )
 
-/** Faults between the first and the last operation of a proof, and changes of leader. */
+/** Lists the faults and leader changes between a proof's first and last operation. */
 export const ProofContext = ({ heading, texts }: PageProof['context']) =>
   heading === '' && texts.length === 0 ? null : (
     <div class="meanwhile">

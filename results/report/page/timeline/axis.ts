@@ -1,8 +1,8 @@
-/** The ticks of the axis of time. */
+/** Computes the ticks of the time axis. */
 import { roundStep } from '../../numbers.ts'
 import type { Window } from '../view-state.ts'
 
-/** Ticks about `room` apart, of a window that is drawn `width` wide. */
+/** Returns ticks at least `room` px apart, for a window that is drawn `width` px wide. */
 export const ticks = ({ from, to }: Window, width: number, room: number) => {
   const step = roundStep(Math.max(1, ((to - from) / width) * room))
   const first = Math.ceil(from / step)
@@ -13,6 +13,6 @@ export const ticks = ({ from, to }: Window, width: number, room: number) => {
   })
 }
 
-/** How many digits of a second tell moments apart that are `ns` from each other. */
+/** Returns how many decimals of a second are needed to distinguish times that are `ns` apart. */
 export const digitsFor = (ns: number): number =>
   Math.min(9, Math.max(0, Math.ceil(9 - Math.log10(Math.max(1, ns)) - 1e-9)))

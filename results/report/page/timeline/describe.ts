@@ -1,11 +1,11 @@
-/** What the timeline says about things on it: in tips, on bars, to screen readers. */
+/** The timeline's text: tooltips, bar labels, and descriptions for screen readers. */
 import { describeFault, type FaultView } from '../../run-events.ts'
 import { duration, line, seconds } from '../../text.ts'
 import { describeOffset } from './draw-nodes.ts'
 import type { Hit } from './hit.ts'
 import type { NodeRow, Scene } from './scene.ts'
 
-/** Lines of text about what the pointer is at. */
+/** Returns the tooltip lines for the item under the pointer. */
 export const describeHit = (scene: Scene, hit: Hit): readonly string[] => {
   if (hit.kind === 'operation') return describeOperation(scene, hit.place)
   return hit.kind === 'fault' ? describeWithEvidence(hit.fault) : describeNode(hit.node, hit.ns)

@@ -1,4 +1,4 @@
-/** Everything that is known about the selected operation or fault. */
+/** The details panel for the selected operation or fault. */
 import type { TimelineData } from '../../page-data.ts'
 import type { FaultView } from '../../run-events.ts'
 import { count, duration, line, seconds } from '../../text.ts'
@@ -6,7 +6,7 @@ import { FactList, Sign } from '../elements.tsx'
 import { describeWithEvidence } from './describe.ts'
 import type { Scene } from './scene.ts'
 
-/** Values were cut when the report was made; escaping unprintable characters makes them longer. */
+/** Above the encoder's limit on values, because escaping unprintable characters makes them longer. */
 const VALUE_MAX = 5000
 /** A longer value gets a line of its own. */
 const SHORT = 30

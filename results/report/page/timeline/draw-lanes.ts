@@ -1,7 +1,7 @@
 /**
- * Draws the operations. With enough room an operation is a bar: full for ok, hollow with a cross for fail, hollow and
- * dashed with a triangle and an open end for info. Where there are more operations than pixels, each column of pixels
- * shows how busy the lane was, with a mark above for failures and one below for uncertain outcomes.
+ * Draws the operations. When there is room, each is a bar: solid for ok, hollow with a cross for fail, and dashed with a
+ * triangle and an open end for info. In a dense lane, each pixel column instead shows how busy the lane was, with a mark
+ * above for fails and one below for infos.
  */
 import { FAIL, OK } from '../../operations/operations.ts'
 import { addShape, shorten } from '../canvas.ts'
@@ -9,14 +9,14 @@ import { labelOf } from './describe.ts'
 import { GUTTER, nsAt, xOf } from './geometry.ts'
 import { type Pen, visibleRows } from './pen.ts'
 
-/** With more operations per pixel, columns are drawn instead of bars. */
+/** Above this many operations per pixel, a lane is drawn as columns instead of bars. */
 const DENSE = 0.5
-/** The room that a sign takes, and the least that a label needs, px. */
+/** The width of an outcome symbol and the minimum width of a label, in px. */
 const SIGN = 9
 const LABEL_MIN = 35
 /** How many heights a column can have. */
 const LEVELS = 6
-/** Of the monospace font, px. */
+/** The character width of the monospace font, in px. */
 const CHARACTER = 6.7
 
 /** Shapes of one kind are collected and drawn at once. */
@@ -94,7 +94,7 @@ const addBar = (
     addShape(marks[name], name, from + Math.min(width, SIGN) / 2, middle, 0.9)
     if (outcome === FAIL) hollow.fail.rect(from, y, width, height)
     else {
-      // The right side is open: nobody knows when, or whether, the operation took effect.
+      // Leave the right side open: an info operation may take effect at any later time, or never.
       hollow.info.moveTo(from + width, y)
       hollow.info.lineTo(from, y)
       hollow.info.lineTo(from, y + height)
@@ -108,7 +108,7 @@ const addBar = (
   labels.push({ text, x: from + start, y: middle, colour })
 }
 
-/** Neighbouring columns of the same height are one rectangle. */
+/** Draws a dense lane. Adjacent columns of equal height are merged into one rectangle. */
 const addColumns = (
   { scene: { index }, geometry }: Pen,
   { full, marks }: Shapes,

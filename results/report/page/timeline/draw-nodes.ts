@@ -1,4 +1,4 @@
-/** Draws the row of a node: when it led, which faults hit it, how wrong its clock was. */
+/** Draws a node's row: its periods as leader, the faults that targeted it, and its clock offset. */
 import { duration } from '../../text.ts'
 import { GUTTER, NODE_ROW, xOf } from './geometry.ts'
 import { fitText, type Pen, writeOutlined } from './pen.ts'
@@ -25,7 +25,7 @@ export const drawNode = (pen: Pen, { led, faults, clock }: NodeRow, top: number)
   drawClock(pen, clock, top)
 }
 
-/** The beginning of a leadership. */
+/** Marks the time at which a node became leader. */
 const drawFlag = (canvas: CanvasRenderingContext2D, x: number, y: number): void => {
   canvas.beginPath()
   canvas.moveTo(x, y + 4)
@@ -38,7 +38,7 @@ const drawFlag = (canvas: CanvasRenderingContext2D, x: number, y: number): void 
 /** A smaller offset is not worth a mark. */
 const OFFSET_MIN_MS = 5
 
-/** Dashes while the clock was wrong, and by how much. */
+/** Draws a dashed line, labelled with the offset, wherever the clock was skewed. */
 const drawClock = (pen: Pen, clock: NodeRow['clock'], top: number): void => {
   const { canvas, geometry, palette } = pen
   canvas.strokeStyle = canvas.fillStyle = palette.info
@@ -67,7 +67,7 @@ const drawClock = (pen: Pen, clock: NodeRow['clock'], top: number): void => {
 export const describeOffset = (ms: number): string =>
   `clock ${duration(Math.abs(ms))} ${ms < 0 ? 'behind' : 'ahead'}`
 
-/** A fault, as slanted lines. */
+/** Draws a fault as diagonal hatching. */
 const drawHatching = ({ canvas, geometry, palette }: Pen, x: number, end: number, y: number) => {
   const from = Math.max(x, GUTTER - 10)
   const to = Math.min(end, geometry.width + 10)
@@ -82,7 +82,7 @@ const drawHatching = ({ canvas, geometry, palette }: Pen, x: number, end: number
   canvas.strokeStyle = palette['band-edge']
   canvas.lineWidth = 1
   canvas.beginPath()
-  // The lines stay in place on the page, wherever the fault begins.
+  // Align the hatching to the canvas rather than to the start of the fault.
   for (let at = Math.floor((from - height) / step) * step; at < to; at += step) {
     canvas.moveTo(at, y + height)
     canvas.lineTo(at + height, y)

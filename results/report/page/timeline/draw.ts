@@ -1,4 +1,4 @@
-/** Draws one picture of the timeline: faults and changes of leader behind the operations, names in front of them. */
+/** Draws one frame of the timeline, back to front: faults and leader changes, operations, labels. */
 import { NONE } from '../../operations/operations.ts'
 import type { FaultView } from '../../run-events.ts'
 import { ticks } from './axis.ts'
@@ -18,7 +18,7 @@ import {
 
 const TICK_ROOM = 110
 
-/** @param selected and hovered are places of operations, or NONE */
+/** `selected` and `hovered` are operation rows, or NONE. */
 export const drawTimeline = (pen: Pen, selected: number, hovered: number): void => {
   const { canvas, scene, geometry, palette } = pen
   canvas.fillStyle = palette.page
@@ -57,7 +57,7 @@ const drawBackground = (pen: Pen): void => {
   drawUprights(pen, places(phases), FAULTS_TOP, [2, 4])
 }
 
-/** A fault, with dashed edges if no evidence shows that it took effect. */
+/** Draws a fault's band. Its edges are dashed if no evidence shows that it took effect. */
 const drawBand = (pen: Pen, { fromNs, toNs, shown }: FaultView): void => {
   const { canvas, geometry, palette } = pen
   const from = Math.max(GUTTER - 2, xOf(geometry, fromNs))
@@ -69,7 +69,7 @@ const drawBand = (pen: Pen, { fromNs, toNs, shown }: FaultView): void => {
   drawUprights(pen, [from, to], FAULTS_TOP, shown ? [] : [4, 4])
 }
 
-/** A box around an operation; if the operation proves a violation, with a tooth below: a sign besides the colour. */
+/** Outlines an operation. Operations in a proof also get a triangle below, so that colour is not the only cue. */
 const drawBox = (pen: Pen, stroke: string, place: number, hasTooth: boolean): void => {
   const box = boxOf(pen, place)
   if (box === undefined) return
@@ -86,7 +86,7 @@ const drawBox = (pen: Pen, stroke: string, place: number, hasTooth: boolean): vo
   canvas.fill()
 }
 
-/** A strong box, and the beginning and the end of the operation through all lanes. */
+/** Draws a thick outline, and vertical lines through all lanes at the operation's start and end. */
 const drawSelected = (pen: Pen, place: number): void => {
   const box = boxOf(pen, place)
   if (box === undefined) return
@@ -99,7 +99,7 @@ const drawSelected = (pen: Pen, place: number): void => {
   canvas.strokeRect(box.x - 2.5, box.y - 2, box.width + 5, box.height + 4)
 }
 
-/** Where an operation is drawn; undefined if it is not in the picture. */
+/** Returns an operation's rectangle, or undefined if it is outside the window or its lane is hidden. */
 const boxOf = ({ scene, geometry }: Pen, place: number) => {
   const row = scene.rowOf(place)
   if (row === undefined) return undefined
@@ -156,7 +156,7 @@ const drawRowNames = (pen: Pen): void => {
   canvas.fillRect(0, lanesTop - 3, width, 1)
 }
 
-/** Faults, nodes and phases. */
+/** Draws the fault labels, node rows and phase labels. */
 const drawNames = (pen: Pen): void => {
   const { canvas, scene, geometry, palette } = pen
   canvas.font = SMALL_FONT

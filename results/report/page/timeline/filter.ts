@@ -1,4 +1,4 @@
-/** Which operations a filter shows. */
+/** Applies the view's filter to the operations. */
 import {
   NOTHING,
   numberCell,
@@ -11,8 +11,8 @@ import type { Filter } from '../view-state.ts'
 type Test = (place: number) => boolean
 
 /**
- * A 1 for every operation that is shown; undefined if all are. O(operations).
- * @param texts a 1 for every text that contains the filter's query
+ * Returns a mask of the matching operations, or undefined if the filter is empty. O(operations).
+ * @param texts a mask of the strings that contain the filter's query
  */
 export const matching = (
   operations: Operations,
@@ -54,7 +54,7 @@ const testsOf = (operations: Operations, filter: Filter, texts: Uint8Array): rea
   return tests
 }
 
-/** A number is found as a whole, a text by any part of it; `#12` is the operation with that index. */
+/** Integers must match exactly and strings match by substring. `#12` matches the operation with index 12. */
 const queryTest = (operations: Operations, query: string, texts: Uint8Array): Test => {
   const { index, key, input, output, error, f } = operations.columns
   const named = /^#(\d+)$/.exec(query)
@@ -71,7 +71,7 @@ const queryTest = (operations: Operations, query: string, texts: Uint8Array): Te
     kinds[f[place]!] === true
 }
 
-/** Some keys of a history, as they are shown. O(operations). */
+/** Returns the history's first `limit` distinct keys as text. O(operations). */
 export const keysOf = (operations: Operations, limit: number): readonly string[] => {
   const cells = new Set(operations.columns.key)
   cells.delete(NOTHING)

@@ -1,6 +1,6 @@
 /**
- * Where things are in the picture, px: names on the left; from top to bottom the axis, names of faults, nodes, lanes,
- * names of phases.
+ * The timeline's layout in px. Row labels are on the left. From top to bottom: the axis, fault labels, nodes, lanes, and
+ * phase labels.
  */
 import type { Window } from '../view-state.ts'
 import type { Scene } from './scene.ts'
@@ -13,7 +13,7 @@ const LANES_HEIGHT_MAX = 480
 const LANE_HEIGHT = { least: 13, most: 24 }
 const PHASE_NAMES = 16
 
-/** What does not depend on the window. */
+/** The part of the layout that is independent of the time window. */
 interface Heights {
   readonly nodesTop: number
   readonly lanesTop: number
@@ -54,11 +54,11 @@ export const geometryOf = (
   scroll: number,
 ): Geometry => ({ ...heights(scene), width, window, scroll })
 
-/** The place of a moment. */
+/** Converts a time to an x coordinate. */
 export const xOf = ({ width, window }: Geometry, ns: number): number =>
   GUTTER + ((ns - window.from) / (window.to - window.from)) * (width - GUTTER)
 
-/** The moment at a place. */
+/** Converts an x coordinate to a time. */
 export const nsAt = ({ width, window }: Geometry, x: number): number =>
   window.from + ((x - GUTTER) / (width - GUTTER)) * (window.to - window.from)
 

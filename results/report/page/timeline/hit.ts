@@ -1,4 +1,4 @@
-/** What is at a place of the picture. */
+/** Hit testing: finds the operation, fault or node at a point on the timeline. */
 import type { FaultView } from '../../run-events.ts'
 import { FAULT_LINE, FAULTS_TOP, type Geometry, GUTTER, NODE_ROW, nsAt } from './geometry.ts'
 import type { NodeRow, Scene } from './scene.ts'
@@ -36,7 +36,7 @@ export const hitAt = (scene: Scene, geometry: Geometry, x: number, y: number): H
   return fault && { kind: 'fault', fault }
 }
 
-/** The operation of a lane that is nearest to a moment, within reach. */
+/** Returns the lane's operation that is nearest to `ns`, if one is within `reach`. */
 const operationAt = (
   { index }: Scene,
   lane: number,

@@ -1,26 +1,35 @@
 /**
- * Finds the operations of a lane by time, and counts those of any stretch of it in O(log operations), so
- * that a picture of a million operations takes as long as its pixels, at every zoom and without a sample.
+ * Indexes the timeline's operations, so that drawing a frame costs time per pixel rather than per operation, at any zoom
+ * and without sampling.
+ *
+ * A counting sort groups the operations by lane and keeps them in time order. Prefix sums record the fails, infos and busy
+ * time. A time range then takes two searches to find, and one subtraction to summarize.
+ *
+ * Example: a lane's operations start at 0, 10, 20 and 30 and end as ok, fail, fail, ok, so `fails` is [0, 0, 1, 2, 2].
+ * Entries 1 and 2 start between 5 and 25, so that range has fails[3] - fails[1] = 2 fails.
+ *
+ * Building takes O(operations). A search takes O(log d), where d is the distance from its starting point (exponential
+ * search; Bentley and Yao, 1976).
  */
 import { lowerBound } from '../../numbers.ts'
 import { FAIL, INFO, OPEN, type Operations } from '../../operations/operations.ts'
 import type { Lanes } from './lanes.ts'
 
 export class LaneIndex {
-  /** Places of operations, lane by lane, each in the order of time. */
+  /** Operation rows, grouped by lane and in time order within each lane. */
   readonly places: Uint32Array
   /** Where each lane begins in `places`; the last entry is the end. */
   readonly starts: Uint32Array
-  /** When the operations at `places` begin, and until when they are drawn; ns. */
+  /** The start and end of each bar in ns, parallel to `places`. */
   readonly from: Float64Array
   readonly until: Float64Array
-  /** How many of the `places` before each one failed, or have no certain answer; the last entry is all. */
+  /** Prefix sums over `places`: entry i counts the fails, or the infos, among the first i operations. */
   readonly fails: Uint32Array
   readonly infos: Uint32Array
-  /** For how long operations before each one ran, ns. */
+  /** Prefix sums of the bars' durations, in ns. */
   readonly busy: Float64Array
 
-  /** @param matches a 1 for every operation that is shown; all without it */
+  /** @param matches a mask of the operations to index; all by default */
   constructor(operations: Operations, lanes: Lanes, matches?: Uint8Array) {
     const { laneOf, until } = lanes
     const { outcome, from } = operations.columns
@@ -62,10 +71,10 @@ export class LaneIndex {
     return [reaches ? before : first, this.after(lane, to, first)]
   }
 
-  /** The first operation of a lane that begins at a moment or later, at `low` or behind it. */
+  /** Returns the first index, from `low` on, of an operation in the lane that starts at or after `ns`; else the lane's end. */
   after(lane: number, ns: number, low: number): number {
     const end = this.starts[lane + 1]!
-    // Mostly it is close by: pictures ask for one pixel after another.
+    // Search exponentially: drawing asks for one pixel after another, so the answer is usually near `low`.
     let step = 1
     let high = low
     while (high < end && this.from[high]! < ns) {

@@ -1,24 +1,24 @@
 /**
- * The row of the timeline in which each operation stands. A row is a thread of the clients: a process whose operation
- * had no certain answer never invokes again, and its thread continues as another process in the same row.
+ * Assigns each operation to a lane of the timeline, with one lane per client thread.
+ *
+ * As in Jepsen, a process never invokes again after an info, and its thread continues as process + concurrency. One pass
+ * over the operations frees a lane at each info and hands it to the successor. With 10 threads, processes 3, 13 and 23
+ * share a lane.
  */
 import { INFO, type Operations } from '../../operations/operations.ts'
 
 export interface Lanes {
-  /** The lane of each operation, by place. */
+  /** The lane of each operation, indexed by the operation's row. */
   readonly laneOf: Int32Array
-  /** The processes of each lane, one after another. */
+  /** The processes that used each lane, in order. */
   readonly processes: readonly (readonly number[])[]
-  /**
-   * The end of each bar, ns: the completion, or else the start of the next operation in the lane, or the end of the
-   * run.
-   */
+  /** The end of each bar in ns: the earliest of its completion, the lane's next invocation, and the end of the run. */
   readonly until: Float64Array
 }
 
 /**
  * O(operations).
- * @param threads how many there were; if unknown, the next new process takes over any lane whose process has ended
+ * @param threads the number of client threads; if unknown, a new process takes over any free lane
  */
 export const lanesOf = (
   operations: Operations,

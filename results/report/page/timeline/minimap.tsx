@@ -1,6 +1,6 @@
 /**
- * The whole run in a strip: how many of the shown operations began at each moment and what became of them, the
- * faults, and a frame around the window. Dragging the frame moves the window; dragging beside it selects a new one.
+ * An overview of the whole run: a histogram of the filtered operations by outcome, the faults, and a frame around the
+ * current window. Dragging the frame pans the window; dragging outside it selects a new window.
  */
 import { useEffect, useRef } from 'preact/hooks'
 import { FAIL, OK } from '../../operations/operations.ts'
@@ -75,7 +75,7 @@ const drawRun = (element: HTMLCanvasElement, scene: Scene, whole: Window): void 
   canvas.fillStyle = colours.band
   for (const { fromNs, toNs } of scene.timeline.faults)
     canvas.fillRect(place(fromNs), 0, Math.max(1, place(toNs) - place(fromNs)), height)
-  // Infos stand on top and failures hang from above, so that colour is not all that tells them apart.
+  // Stack infos on the oks and hang fails from the top edge, so that they differ in position as well as colour.
   for (let x = 0; x < width; x++) {
     const scaled = (n: number) => (n === 0 ? 0 : Math.max(1, (n / most) * height * 0.8))
     const top = height - scaled(ok[x]!)

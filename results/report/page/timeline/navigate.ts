@@ -1,10 +1,10 @@
-/** Finds the operations to go to: the next one, the nearest one, those of the first violation. */
+/** Timeline navigation: jumps to the next operation, the nearest operation, or the first violation. */
 import { NONE, type Operations } from '../../operations/operations.ts'
 import type { TimelineData } from '../../page-data.ts'
 import type { View } from '../view-state.ts'
 import type { Scene } from './scene.ts'
 
-/** How many times longer than the operation the window may be after it was moved there. */
+/** After a jump, the window is at most this many times as long as the operation, so that the bar is visible. */
 const CLOSE = 300
 
 /** Selects an operation, and moves the window if the operation is not in it or too short to be seen. */
@@ -19,7 +19,7 @@ export const showPlace = (view: View, { columns }: Operations, place: number): v
   view.look({ from: start + (took - span) / 2, to: start + (took + span) / 2 })
 }
 
-/** The next shown operation, or the previous one if `step` is -1; of the same lane if asked; or NONE. */
+/** Returns the next (`step` 1) or previous (-1) operation that matches the filter, or NONE. */
 export const neighbour = (
   { operations, matches, lanes }: Scene,
   place: number,
@@ -44,7 +44,7 @@ export const nearest = ({ index, rows }: Scene, ns: number): number => {
   return best === undefined ? NONE : index.places[best]!
 }
 
-/** The places of the operations of the violation that was complete first; none if there is no violation. */
+/** Returns the operation rows of the violation whose last operation was invoked first. Empty if there is no violation. */
 export const firstViolation = (
   operations: Operations,
   { violations }: Pick<TimelineData, 'violations'>,
@@ -54,7 +54,7 @@ export const firstViolation = (
     .filter((places) => places.length > 0)
     .sort((a, b) => Math.max(...a) - Math.max(...b))[0] ?? []
 
-/** Operations further apart cannot be shown together. */
+/** A violation that spans longer than this is not fitted into one window. */
 const TOGETHER_NS = 2e9
 
 /** Selects the last operation of a violation, with the others in the window if they are close. */

@@ -1,4 +1,4 @@
-/** What every drawing function of the timeline is given, and what several of them do. */
+/** The context and helpers that the timeline's drawing functions share. */
 import type { Palette } from '../canvas.ts'
 import { type Geometry, rowTop } from './geometry.ts'
 import type { LaneRow, Scene } from './scene.ts'
@@ -13,7 +13,7 @@ export interface Pen {
 export const NAMES_FONT = '12px system-ui, sans-serif'
 export const SMALL_FONT = '11px system-ui, sans-serif'
 
-/** Draws only within a part of the picture, which reaches to its lower right corner unless `right` is given. */
+/** Clips `draw` to the rectangle from (`left`, `top`) to `right` and the bottom of the canvas. */
 export const clipped = (
   { canvas, geometry }: Pen,
   left: number,
@@ -29,7 +29,7 @@ export const clipped = (
   canvas.restore()
 }
 
-/** The rows in view, with their numbers and their tops. */
+/** Returns the visible rows with their indexes and y coordinates. */
 export const visibleRows = ({ scene, geometry }: Pen) => {
   const { scroll, laneHeight, height } = geometry
   const first = Math.max(0, Math.floor(scroll / laneHeight))
@@ -57,7 +57,7 @@ export const drawUprights = (
   canvas.setLineDash([])
 }
 
-/** As much of a text as there is room for. */
+/** Truncates text to about `room` px. */
 export const fitText = ({ canvas }: Pen, text: string, room: number): string => {
   if (room < 12) return ''
   const { width } = canvas.measureText(text)
@@ -66,7 +66,7 @@ export const fitText = ({ canvas }: Pen, text: string, room: number): string => 
   return length < 2 ? '' : `${text.slice(0, length)}…`
 }
 
-/** Writes a text that can be read on any ground. */
+/** Draws text with an outline, so that it is readable on any background. */
 export const writeOutlined = (
   { canvas, palette }: Pen,
   text: string,

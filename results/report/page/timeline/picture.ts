@@ -1,7 +1,6 @@
 /**
- * The canvas of the timeline and what the pointer does to it: drags and wheels move the page's window, a click
- * selects. It draws itself whenever the window changes, at most once a frame, without drawing other parts of the page
- * again.
+ * Owns the timeline's canvas and its pointer events: dragging pans, the wheel zooms, and a click selects. It redraws when
+ * the window changes, at most once per frame, without re-rendering the rest of the page.
  */
 import { NONE } from '../../operations/operations.ts'
 import { onLookChange, palette } from '../canvas.ts'
@@ -12,12 +11,12 @@ import { type Hit, hitAt } from './hit.ts'
 import type { Scene } from './scene.ts'
 
 export interface PictureHost {
-  /** Scrolls; its child `spacer` has the height of all lanes. */
+  /** The scroll container. Its child `spacer` has the height of all lanes. */
   readonly frame: HTMLElement
   readonly spacer: HTMLElement
   readonly canvas: HTMLCanvasElement
   readonly view: View
-  /** Called with what the pointer is at, and where it is in the frame. */
+  /** Called with the item under the pointer and the pointer's position in the frame. */
   onPoint(hit: Hit | undefined, x: number, y: number): void
   onPick(hit: Hit | undefined): void
 }
@@ -67,7 +66,7 @@ export class Picture {
     this.draw()
   }
 
-  /** Emphasises an operation by its place, or NONE, and scrolls to its row. */
+  /** Highlights an operation and scrolls to its lane. NONE clears the highlight. */
   select(place: number): void {
     this.selected = place
     const row = place === NONE ? undefined : this.scene?.rowOf(place)
@@ -80,7 +79,7 @@ export class Picture {
     this.redraw()
   }
 
-  /** Moves the lanes by some pixels; up if negative. */
+  /** Scrolls the lanes by `by` px; negative values scroll up. */
   scroll(by: number): void {
     this.host.frame.scrollTop += by
   }
@@ -112,7 +111,7 @@ export class Picture {
     drawTimeline(pen, this.selected, this.hovered)
   }
 
-  /** Zooms only with a key or when the timeline has the focus: a wheel that scrolls the page must not stop here. */
+  /** Zooms only with Ctrl or Cmd held, or when the timeline has focus, so that it does not capture page scrolling. */
   private wheel(event: WheelEvent): void {
     const { view, frame } = this.host
     const isWanted = event.ctrlKey || event.metaKey || frame.matches(':focus-within')

@@ -36,7 +36,7 @@ const textAt = (seconds: number, y: number): string => {
 }
 const nodeY = (at: number) => geometry.nodesTop + at * 22 + 11
 
-test('a row of a node knows when it led, what hit it and how wrong its clock was', () => {
+test('a node row has its periods as leader, its faults and its clock offset', () => {
   expect(scene.nodes.map(({ name }) => name)).toEqual(['n1', 'n2', 'n3'])
   const [n1, n2] = scene.nodes
   expect(n1!.led.map(({ from, to }) => [from / 1e9, to / 1e9])).toEqual([
@@ -49,11 +49,11 @@ test('a row of a node knows when it led, what hit it and how wrong its clock was
   expect(textAt(25, nodeY(1))).toContain('partition #2 on n2 (isolate primary)')
 })
 
-test('leaders change when another one leads, not when one is gone', () => {
+test('a leader change is recorded when a new leader appears, not when an old one steps down', () => {
   expect(timeline.leaderChanges.map(({ timeNs }) => timeNs / 1e9)).toEqual([10, 26, 43])
 })
 
-test('faults that overlap have their names in different lines, as long as there is room', () => {
+test('overlapping faults get separate label lines, up to three', () => {
   const [fault] = timeline.faults
   const spans = [
     ...[
@@ -71,7 +71,7 @@ test('faults that overlap have their names in different lines, as long as there 
   expect(faultLines).toEqual([0, 1, 2, 2, 0, 0])
 })
 
-test('what is drawn at a place is found there', () => {
+test('hit testing finds the fault or operation drawn at a point', () => {
   expect(hitAt(scene, geometry, GUTTER - 1, 300)).toBe(undefined)
   expect(textAt(10, FAULTS_TOP + 8)).toMatch(/^partition #1 on n1/)
   const { columns } = operations

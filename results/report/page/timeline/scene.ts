@@ -1,7 +1,4 @@
-/**
- * All that a picture of the timeline needs, computed when the data or the filter changes, so that a frame only looks
- * things up.
- */
+/** Precomputes the data for drawing the timeline whenever the history or filter changes, so that a frame only does lookups. */
 import type { NodeSeries } from '../../node-series.ts'
 import { NONE, type Operations } from '../../operations/operations.ts'
 import type { TimelineData } from '../../page-data.ts'
@@ -12,10 +9,10 @@ import { type Lanes, laneName } from './lanes.ts'
 
 export interface NodeRow {
   readonly name: string
-  /** When the node said that it leads. */
+  /** The periods in which the node claimed leadership. */
   readonly led: readonly Window[]
   readonly faults: readonly FaultView[]
-  /** How far its clock was ahead from each moment on, ms. */
+  /** The clock's offset in ms from each time on; positive means ahead. */
   readonly clock: readonly { readonly ns: number; readonly ms: number | null }[]
 }
 
@@ -27,7 +24,7 @@ export interface LaneRow {
 interface SceneInput {
   readonly operations: Operations
   readonly lanes: Lanes
-  /** A 1 for every operation that the filter shows; undefined if it shows all. */
+  /** A mask of the operations that match the filter; undefined if there is no filter. */
   readonly matches: Uint8Array | undefined
   readonly timeline: TimelineData
   readonly clocks: NodeSeries | undefined
@@ -38,11 +35,11 @@ export interface Scene extends Omit<SceneInput, 'clocks'> {
   /** The lanes that are not empty. */
   readonly rows: readonly LaneRow[]
   readonly nodes: readonly NodeRow[]
-  /** The line above the lanes in which each fault has its name: overlapping faults have different ones. */
+  /** The label line of each fault. Overlapping faults get different lines, up to `LINES_MAX`. */
   readonly faultLines: readonly number[]
-  /** Places of the operations that prove a violation. */
+  /** The rows of the operations that prove a violation. */
   readonly violations: ReadonlySet<number>
-  /** The row of an operation; undefined if its lane is empty. */
+  /** Returns the index into `rows` of an operation's lane, or undefined if the filter leaves that lane empty. */
   rowOf(place: number): number | undefined
 }
 
@@ -90,7 +87,7 @@ const nodeRow = (
 /** More lines would leave no room for operations. */
 const LINES_MAX = 3
 
-/** The first line whose last fault is over, or the last line. */
+/** Greedily puts each fault's label on the first free line, or on the last line if none is free. */
 const assignLines = (faults: readonly FaultView[]): readonly number[] => {
   const ends: number[] = []
   return faults.map(({ fromNs, toNs }) => {

@@ -11,7 +11,7 @@ import { firstViolation } from './navigate.ts'
 
 const THREADS = 4
 
-/** Runs of four threads whose processes are followed by others where an answer did not come. */
+/** Random runs with four threads. After an info, a thread continues as a new process. */
 const runs = fc
   .array(
     fc.record({
@@ -44,7 +44,7 @@ const runs = fc
   })
 
 describe('lanes', () => {
-  test('are the threads, known or not, and what is in one does not overlap', () => {
+  test('follow the threads and have no overlapping bars, with or without a known thread count', () => {
     fc.assert(
       fc.property(runs, fc.constantFrom(THREADS, undefined), ({ operations, endNs }, threads) => {
         const { laneOf, processes, until } = lanesOf(operations, threads, endNs)
@@ -74,7 +74,7 @@ describe('lanes', () => {
   })
 })
 
-test('what is in a window, and what became of it, is what a look at every operation says', () => {
+test('range queries and prefix sums of the lane index match a linear scan', () => {
   fc.assert(
     fc.property(
       runs,
@@ -95,7 +95,7 @@ test('what is in a window, and what became of it, is what a look at every operat
           const found = [...index.places.subarray(first, end)]
           const begins = all.filter((at) => columns.from[at]! >= from && columns.from[at]! < to)
           const reaching = all.filter((at) => columns.from[at]! < from && lanes.until[at]! >= from)
-          // One that began before may reach in; of several that end where the next begins, the last.
+          // At most one operation from before the window is included: the last one that reaches into it.
           expect(found).toEqual([...reaching.slice(-1), ...begins])
           const failed = found.filter((at) => columns.outcome[at] === 1).length
           expect(index.fails[end]! - index.fails[first]!).toBe(failed)
@@ -123,13 +123,13 @@ describe('a filter', () => {
     for (let id = 0; operations.textOf(id) !== ''; id++) texts.push(operations.textOf(id))
     return texts
   }
-  /** Texts as the worker has them. */
+  /** Builds a string table in the worker's format. */
   const textData = (texts: readonly string[]) => ({
     all: texts.join(''),
     starts: Float64Array.from([0, ...texts], (_, at) => texts.slice(0, at).join('').length),
   })
 
-  test('shows exactly what it asks for', () => {
+  test('selects exactly the matching operations', () => {
     fc.assert(
       fc.property(runs, ({ operations }) => {
         const facts = Array.from({ length: operations.length }, (_, at) => operations.facts(at))
@@ -145,7 +145,7 @@ describe('a filter', () => {
         expect(found(operations, { query: 'SEVEN' })).toEqual(
           places(({ input }) => input === '"seven"'),
         )
-        // A number as a whole, in lists as a part of their text; the error too.
+        // Matches the integer 7, and 7 as a substring of lists and errors.
         expect(found(operations, { query: '7' })).toEqual(
           places(({ input, key, error }) => `${input}${key}${error}`.includes('7')),
         )
@@ -154,7 +154,7 @@ describe('a filter', () => {
     )
   })
 
-  test('finds texts of any characters, and nothing across two of them', () => {
+  test('matches Unicode substrings, and never across two strings', () => {
     fc.assert(
       fc.property(
         fc.oneof(
@@ -189,7 +189,7 @@ test('the first violation is the one whose last operation came first', () => {
   expect(firstViolation(operations, { violations: [{ type: 'a', ops: [77] }] })).toEqual([])
 })
 
-test('ticks are round, inside the window, and told apart', () => {
+test('ticks lie inside the window and have distinct labels', () => {
   fc.assert(
     fc.property(
       fc.double({ min: 0, max: 1e13, noNaN: true }),

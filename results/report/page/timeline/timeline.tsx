@@ -118,8 +118,8 @@ const Explorer = ({ data, operations, view }: ExplorerProps) => {
 }
 
 /**
- * Which operations the filter shows; undefined if all. The worker searches the texts, so the answer comes a little
- * later.
+ * Returns a mask of the operations that match the filter, or undefined without a filter. It updates asynchronously, because
+ * the worker searches the strings.
  */
 const useMatches = (
   data: RunData,
@@ -253,7 +253,7 @@ interface Tip {
 
 const TIP_DISTANCE = 14
 
-/** A box of text beside the pointer, on the side that has room. */
+/** A tooltip next to the pointer, on whichever side has room. */
 const TipBox = ({ texts, x, y }: Tip) => {
   const box = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {

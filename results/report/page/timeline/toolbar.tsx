@@ -1,4 +1,4 @@
-/** Search, filters, zoom, and the way to the first violation. */
+/** The timeline's toolbar: search, filters, zoom, and a button that jumps to the first violation. */
 import { useMemo } from 'preact/hooks'
 import { count } from '../../text.ts'
 import { OUTCOMES, SearchField, Select } from '../elements.tsx'
