@@ -1,21 +1,21 @@
 /**
- * Limits the bandwidth of links, in each direction by itself. Packets beyond the limit wait up to 0.4 s and are then dropped,
- * as at a slow router. Snapshots and rebalancing suffer, heartbeats often do not.
+ * Limits the bandwidth of links, separately in each direction. Packets over the limit queue for up to 0.4 s and are then
+ * dropped, as at a slow router. This hurts snapshot transfers and rebalancing, while heartbeats often still get through.
  */
 import { z } from 'zod'
 import { defineLinkFault, links, planLinks } from './shared/links.ts'
 import { compareRoundTrips, type RoundTrip } from './shared/round-trips.ts'
 
 const BYTES = 1400
-/** What a request takes on the wire: with the headers of ICMP, IP and Ethernet. */
+/** The size of one echo request on the wire, including the ICMP, IP and Ethernet headers. */
 const WIRE_BITS = (BYTES + 8 + 20 + 14) * 8
-/** The first few replies pass at once, from the link's token bucket. */
+/** The link's token bucket lets the first few replies through at full speed, so the measurement skips them. */
 const BUCKET = 8
-/** The least number of consecutive replies whose rate is measured. */
+/** The minimum number of consecutive replies over which a rate is measured. */
 const STRETCH = 20
 /** Requests are sent at this multiple of the limit. */
 const OFFERED = 3
-/** From this multiple of the limit on, a link counts as unlimited. */
+/** A link that is faster than this multiple of the limit counts as unlimited. */
 const UNLIMITED = 1.5
 
 export default defineLinkFault({
@@ -23,7 +23,7 @@ export default defineLinkFault({
   summary: 'limits the bandwidth between nodes',
   schema: z.strictObject({
     links,
-    /** kbit/s of a link. */
+    /** The limit per link, in kbit/s. */
     kbitS: z.int().min(128).max(20_000),
   }),
   evidence: 'throughput of large echo requests, over the limited links and over others',
@@ -62,7 +62,7 @@ const measureRate = (replies: Replies): number => {
   return ((replies.length - 1) * WIRE_BITS) / (last.atMs - first.atMs)
 }
 
-/** kbit/s of the fastest stretch: a busy machine sends unevenly, but never faster than a limit allows. */
+/** The highest rate over a sliding window, in kbit/s. A busy host sends unevenly, but a limited link is slow in every window. */
 const measureFastest = (replies: Replies): number => {
   const length = Math.max(STRETCH, Math.ceil(replies.length / 4))
   const stretches = replies.slice(0, Math.max(1, replies.length - length + 1))

@@ -1,7 +1,7 @@
 /**
- * Flips single bits in data files, like a decaying disk, a bad cable or bad memory. The bits are drawn evenly over all bytes
- * of the files that match. A running node notices when it next reads the place from the file, which its own cache may put
- * off; `killFirst` makes sure that it reads it.
+ * Flips single bits in data files, like a decaying disk, a bad cable or bad memory. The bits are chosen uniformly from all
+ * bytes of the matching files. A running node may serve the data from its own cache and notice only much later; `killFirst`
+ * makes it read the files again.
  */
 import { z } from 'zod'
 import { type DataFile, type DataPlace, type Random, random } from '../harness/index.ts'
@@ -16,7 +16,7 @@ export default defineDamageFault({
   summary: 'flips bits in data files',
   schema: z.strictObject({
     ...damageFields,
-    /** Bits, in each node; never two in one byte. */
+    /** The number of bits to flip on each node, at most one per byte. */
     flips: z.int().min(1).max(1000),
   }),
   evidence: 'every changed byte, read back from the file',
@@ -28,7 +28,7 @@ export default defineDamageFault({
       ...drawByte(files, draw),
       mask: 1 << draw.int(0, 7),
     }))
-    // A bit that is flipped twice would be right again.
+    // Keep one flip per byte: flipping the same bit twice would undo the damage.
     const places = [...new Map(drawn.map((place) => [`${place.path}:${place.at}`, place])).values()]
     const found = await cluster.disks.read(node, places)
     const changes = places.flatMap(({ path, at, mask }, place) => {

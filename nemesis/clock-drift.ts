@@ -1,12 +1,12 @@
 /**
- * Makes the wall clocks of some nodes run too fast or too slow, like a bad oscillator, but so much that nodes disagree
- * within seconds by more than they allow for. Healing sets the clocks right at once.
+ * Makes the wall clocks of some nodes run too fast or too slow, like a bad oscillator. The drift is exaggerated, so that the
+ * skew exceeds the system's tolerance within seconds. Healing resets the clocks in one step.
  */
 import { z } from 'zod'
 import { planTargets } from '../harness/index.ts'
 import { checkClocks, clockFields, defineClockFault, nonZero } from './shared/clocks.ts'
 
-/** How far apart the clocks are read twice. */
+/** The time between the two clock readings that measure the drift. */
 const WATCH_MS = 300
 
 export default defineClockFault({

@@ -1,7 +1,6 @@
 /**
- * Sets the wall clocks of some nodes wrong by a fixed amount, like an operator, a leap second or a broken time service;
- * healing sets them right, which is a jump as well. Leases, timeouts and timestamps that rest on wall clocks then end
- * early or late.
+ * Shifts the wall clocks of some nodes by a fixed amount, as an operator, a leap second or a broken time service might.
+ * Healing resets them, which is a second jump. Leases and timeouts that rely on the wall clock then expire early or late.
  */
 import { z } from 'zod'
 import type { Random, Targets, Topology } from '../harness/index.ts'
@@ -9,7 +8,7 @@ import { checkClocks, clockFields, defineClockFault, nonZero } from './shared/cl
 
 const YEAR_MS = 365 * 86_400_000
 
-/** Around leases and timeouts, then of a badly kept clock, then of one set wrongly. */
+/** Jump sizes in three groups: typical leases and timeouts, a poorly synchronized clock, and a clock set to the wrong time. */
 const sizesMs = [
   [2_000, 5_000, 10_000, 30_000, 60_000],
   [20, 100, 500],
@@ -21,7 +20,7 @@ export default defineClockFault({
   summary: 'sets clocks forward or back, by milliseconds to days',
   schema: z.strictObject({
     ...clockFields,
-    /** Positive: ahead. */
+    /** A positive value moves the clock forward. */
     ms: nonZero(10 * YEAR_MS),
   }),
   evidence: 'the clock of every process, and the time that the system reports, within 5 ms',
@@ -34,8 +33,8 @@ export default defineClockFault({
 })
 
 /**
- * The primary comes first. Without one it is a majority: machines that follow the same bad time server go wrong together,
- * and then a quorum of leases expires at once.
+ * The first episode targets the primary or, if the system has none, a majority: machines that follow the same bad time
+ * server jump together, and then a quorum of leases expires at once.
  */
 const pickTargets = ({ hasPrimaries }: Topology, random: Random, nth: number): Targets => {
   if (nth === 0) return hasPrimaries ? 'primary' : 'majority'

@@ -8,7 +8,7 @@ import { checkClocks, clockFields, defineClockFault, nonZero } from './shared/cl
 
 const DAY_MS = 86_400_000
 
-/** How long the evidence waits for both times. */
+/** The longest time that `observe` waits to see both the right and the wrong time. */
 const WATCH_MS = 2500
 
 export default defineClockFault({
@@ -16,9 +16,9 @@ export default defineClockFault({
   summary: 'makes clocks jump back and forth between the right time and a wrong one',
   schema: z.strictObject({
     ...clockFields,
-    /** How wrong the wrong time is; positive: ahead. */
+    /** The offset of the wrong time. A positive value is ahead. */
     ms: nonZero(DAY_MS),
-    /** How long each of the two lasts. */
+    /** How long the clock shows one time before it flips to the other. */
     periodMs: z.number().min(1).max(60_000),
   }),
   evidence: 'both times, read by the node’s processes; only one if a period is longer than 2 s',
@@ -41,7 +41,7 @@ export default defineClockFault({
   },
 })
 
-/** How far the clocks of each node swing during two periods, ms. */
+/** Samples the clocks for about two periods, and returns each node's largest offset minus its smallest, in ms. */
 const measureSwings = async (
   cluster: ClusterWith<'clocks'>,
   nodes: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * What the faults of clocks do to real systems, in C, Go and on the Java virtual machine, and that their
- * healing undoes it: seen with the systems' own words for the time, without the harness' evidence.
+ * Tests the clock faults and their healing on real systems in C, Go and Java. The assertions use the time that each system
+ * reports, independently of the harness's evidence.
  */
 import { Redis } from 'ioredis'
 import { describe, expect, it } from 'vitest'
@@ -16,7 +16,7 @@ import clockStrobe from './clock-strobe.ts'
 
 const never = new AbortController().signal
 const HOUR_MS = 3_600_000
-/** How far clocks may be off that nobody shifted; ms. */
+/** The tolerance when comparing clocks. */
 const SLACK_MS = 20
 
 const withSystem = async (
@@ -46,7 +46,7 @@ const withSystem = async (
   }
 }
 
-/** Asks until it is so, as the harness does. */
+/** Polls until the evidence holds, as the harness does. */
 const convinced = async (ask: () => Promise<Evidence>): Promise<Evidence> => {
   const deadline = performance.now() + 30_000
   for (;;) {
@@ -77,10 +77,10 @@ const episode = async <P extends Json, D extends Json>(
 
 const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
-/** Between which numbers of ms a clock is ahead. However busy the machine is, the truth lies between them. */
+/** Lower and upper bounds on a clock's offset, in ms. They hold however busy the host is. */
 type Ahead = readonly [from: number, to: number]
 
-/** Adds up questions until they tell where the clock is to within `width` ms, or after 30 s. */
+/** Intersects the bounds from repeated queries until they are less than `width` ms apart, for at most 30 s. */
 const closeIn = async (width: number, ask: () => Promise<Ahead | undefined>): Promise<Ahead> => {
   let ahead: Ahead = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]
   for (const deadline = performance.now() + 30_000; performance.now() < deadline; ) {
@@ -91,14 +91,14 @@ const closeIn = async (width: number, ask: () => Promise<Ahead | undefined>): Pr
   return ahead
 }
 
-/** Whether a clock that is ahead by `ms` would have said so, and one that is right would not. */
+/** Asserts that the bounds contain `ms`, and are tight enough to tell a shifted clock from a correct one. */
 const expectAhead = ([from, to]: Ahead, ms: number): void => {
   expect(from - SLACK_MS).toBeLessThan(ms)
   expect(to + SLACK_MS).toBeGreaterThan(ms)
   expect(to - from).toBeLessThan(500)
 }
 
-/** How far a Redis server says that it is ahead. */
+/** The clock offset of a Redis server, according to TIME. */
 const redisAhead = async (cluster: Cluster, name: string, width = 20): Promise<Ahead> => {
   const { address } = cluster.nodes.find((node) => node.name === name)!
   const redis = new Redis({ host: address, port: 6379, lazyConnect: true, retryStrategy: null })
@@ -113,15 +113,15 @@ const redisAhead = async (cluster: Cluster, name: string, width = 20): Promise<A
   return ahead
 }
 
-/** How far the system says that a node is ahead, as its own interface tells it. */
+/** The clock offset of a node, according to the system's own API. */
 const systemAhead = (cluster: Cluster, name: string): Promise<Ahead> =>
   closeIn(20, async () => {
     const said = await cluster.clocks!.ask(name)
     return said && [said.offsetMs - said.withinMs, said.offsetMs + said.withinMs]
   })
 
-describe('clocks', () => {
-  it('of Redis jump, drift and strobe, by TIME; keys expire by the jump', () =>
+describe('clock faults', () => {
+  it('make the TIME of Redis jump, drift and strobe, and a jump expires keys', () =>
     withSystem('redis-sentinel', redisSentinel, 3, async (cluster) => {
       expectAhead(await redisAhead(cluster, 'r1'), 0)
       await episode(
@@ -144,13 +144,13 @@ describe('clocks', () => {
         clockDrift,
         { cluster, plan: { targets: ['r1'], ppm: -200_000 } },
         async () => {
-          // One question each: the clock moves on while several are asked.
+          // Query only once per sample, because the clock keeps drifting between queries.
           const ask = () => redisAhead(cluster, 'r1', Number.POSITIVE_INFINITY)
           const start = performance.now()
           const early = await ask()
           await wait(2000)
           const late = await ask()
-          // The clock loses a fifth of the time between the two, which was at least the wait and at most all of it.
+          // The clock loses a fifth of the time between the samples, which is at least the wait and at most the elapsed time.
           expect(late[0] - early[1]).toBeLessThan(-0.19 * 2000)
           expect(late[1] - early[0]).toBeGreaterThan(-0.21 * (performance.now() - start))
         },
@@ -183,7 +183,7 @@ describe('clocks', () => {
       redis.disconnect()
     }))
 
-  it('of etcd jump, by the dates of its answers', () =>
+  it('shift the dates in the responses of etcd, even across a restart', () =>
     withSystem('etcd', etcd, 3, async (cluster) => {
       await episode(
         'clock-jump',
@@ -200,7 +200,7 @@ describe('clocks', () => {
       expectAhead(await systemAhead(cluster, 'n1'), 0)
     }))
 
-  it('of ZooKeeper jump, by the stamps of its leader', () =>
+  it('shift the timestamps of the ZooKeeper leader, even across a restart', () =>
     withSystem('zookeeper', zookeeper, 3, async (cluster) => {
       const all = cluster.nodes.map(({ name }) => name)
       const leads = async () => (await cluster.primaries())[0]!

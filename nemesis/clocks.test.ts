@@ -23,7 +23,7 @@ const faults: Readonly<
 
 describe('plans of clock faults', () => {
   for (const [name, { plan, schema }] of Object.entries(faults)) {
-    test(`${name}: all are valid, and one seed gives one plan`, () => {
+    test(`${name}: generated plans are valid and deterministic`, () => {
       for (let seed = 0; seed < 200; seed++) {
         const made = plan(topology(seed % 2 === 0), random(seed), seed % 5)
         expect(schema.safeParse(made).success).toBe(true)
@@ -31,13 +31,13 @@ describe('plans of clock faults', () => {
       }
     })
 
-    test(`${name}: the first hits the primary, where there is one`, () => {
+    test(`${name}: the first plan targets the primary if there is one`, () => {
       expect(plan(topology(true), random(1), 0).targets).toBe('primary')
       expect(plan(topology(false), random(1), 0).targets).not.toBe('primary')
     })
   }
 
-  test('clock-jump: the first are of the size of leases, in both directions', () => {
+  test('clock-jump: the first plan jumps forward or back by a typical lease duration', () => {
     const sizes = Array.from(
       { length: 100 },
       (_, seed) => clockJump.plan(topology(true), random(seed), 0).ms,
@@ -46,7 +46,7 @@ describe('plans of clock faults', () => {
     expect(new Set(sizes.map(Math.sign))).toEqual(new Set([-1, 1]))
   })
 
-  test('a fault that would do nothing, or go beyond its limits, is refused', () => {
+  test('a plan that has no effect or exceeds the limits is rejected', () => {
     const targets = 'all'
     expect(clockJump.schema.safeParse({ targets, ms: 0 }).error?.issues[0]?.message).toMatch(
       /than 0/,

@@ -1,6 +1,6 @@
 /**
- * Copies pieces of a data file over other places of the same file, like a disk that writes to the wrong address: the data
- * found there is well-formed, but old or foreign.
+ * Copies chunks of a data file to other offsets in the same file, like a misdirected disk write. The overwritten region
+ * holds well-formed data that does not belong there.
  */
 import { z } from 'zod'
 import { type ClusterWith, type DataFile, type Random, random } from '../harness/index.ts'
@@ -12,16 +12,16 @@ import {
   overwritePlaces,
 } from './shared/damage.ts'
 
-/** How many copies are drawn for each one wanted, since the two pieces may hold the same. */
+/** Attempts per requested copy. An attempt changes nothing if source and destination are already equal. */
 const TRIES = 50
 
 export default defineDamageFault({
   summary: 'overwrites parts of data files with other parts of the same file',
   schema: z.strictObject({
     ...damageFields,
-    /** Copies, in each node. */
+    /** The number of copies on each node. */
     chunks: z.int().min(1).max(100),
-    /** The length of a piece, at most half of its file. */
+    /** The chunk size. It is capped at half the file's size. */
     bytes: z.int().min(1).max(32_768),
   }),
   evidence: 'every overwritten part, read back from the file',
@@ -44,7 +44,7 @@ export default defineDamageFault({
   },
 })
 
-/** @returns nothing when both places hold the same, or the file has become shorter */
+/** @returns no damage if source and destination are equal, or if the file has shrunk */
 const copyPiece = async (
   cluster: ClusterWith<'disks'>,
   node: string,

@@ -1,6 +1,6 @@
 /**
- * Flips one bit behind the IP header of some packets. The checksums of TCP and UDP notice, and the receiver's kernel drops
- * the packet.
+ * Flips one bit after the IP header in some packets. The TCP or UDP checksum then fails, and the receiver's kernel drops the
+ * packet.
  */
 import { z } from 'zod'
 import { CLIENTS } from '../harness/index.ts'
@@ -30,7 +30,7 @@ export default defineLinkFault({
       (sum, name) => sum + after[name]! - (before[name] ?? 0),
       0,
     )
-    // Without any answer a link may be cut by another fault.
+    // Skip links with no replies at all: another fault may have cut them.
     const damaged = trips.filter(
       ({ ways, replies }) => ways > 0 && (replies.length > 0 || percent === 100),
     )

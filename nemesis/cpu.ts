@@ -1,22 +1,22 @@
 /**
- * Limits the CPU time of some nodes, like a noisy neighbour: a node runs in short bursts, so it answers, but late, and its
- * timers fire late. A limit above what a node needs would change nothing, and that is unknown before the run, so a plan may
- * give the limit as a share of what the node uses at the injection.
+ * Limits the CPU time of some nodes, like a noisy neighbour. A throttled node runs in short bursts, so its replies and
+ * timers are late. A limit only has an effect below the node's actual usage, which is unknown before the run, so a plan may
+ * give it as a fraction of the usage at injection time.
  */
 import { z } from 'zod'
 import { type ClusterWith, monotonicMs, planTargets, targets } from '../harness/index.ts'
 import { countEvidence, defineNodeFault, readStates } from './shared/nodes.ts'
 
-/** How long nodes are watched to learn what they use: longer than the timers of most systems. */
+/** How long CPU usage is sampled. This is longer than the timer period of most systems. */
 const WATCH_MS = 300
 const LEAST_CORES = 0.001
 
 export default defineNodeFault({
   summary: 'limits the CPU time of nodes',
   schema: z.union([
-    /** 1 is one core. */
+    /** An absolute limit; 1 is one full core. */
     z.strictObject({ targets, cores: z.number().min(LEAST_CORES).max(64) }),
-    /** Of what each node uses now. */
+    /** A limit as a fraction of each node's current usage. */
     z.strictObject({ targets, share: z.number().min(0.01).max(0.99) }),
   ]),
   needs: ['cpu', 'processes'],
@@ -26,7 +26,7 @@ export default defineNodeFault({
     targets: planTargets(topology, random, nth, 'all'),
     share: random.pick([0.1, 0.3, 0.6]),
   }),
-  /** @returns the limit of each node in cores, and how often the kernel had held it back before */
+  /** @returns each node's limit in cores, and its throttle count before the injection */
   async inject(cluster, nodes, plan) {
     const limits =
       'cores' in plan
@@ -63,10 +63,10 @@ export default defineNodeFault({
 const readCpu = (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
   Promise.all(nodes.map(async (name) => (await cluster.resources.cpu(name)) ?? { throttled: 0 }))
 
-/** A node that was restarted counts from zero again. */
+/** The counter resets when a node restarts. */
 const countSince = (now: number, before: number): number => (now < before ? now : now - before)
 
-/** The cores that each node uses. */
+/** Measures each node's current CPU usage, in cores. */
 const measureCores = async (
   cluster: ClusterWith<'processes'>,
   nodes: readonly string[],

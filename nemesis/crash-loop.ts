@@ -13,17 +13,17 @@ interface Loop {
   ended?: Promise<void>
 }
 
-/** The last loop of each cluster, by the cluster's processes. */
+/** The most recent loop of each cluster, keyed by `cluster.processes`. */
 const loops = new WeakMap<Processes, Loop>()
 
-/** How long a node must stay up after healing, so that it is not about to be killed again. */
+/** How long a node must stay up after healing to show that the loop has stopped. */
 const STAY_MS = 200
 
 export default defineNodeFault({
   summary: 'kills and restarts nodes repeatedly',
   schema: z.strictObject({
     targets,
-    /** From one kill to the next. */
+    /** The time between two kills. */
     periodMs: z.number().int().min(100).max(60_000),
   }),
   needs: ['processes'],

@@ -1,14 +1,14 @@
 /**
- * Makes the disks of some nodes fail: from one moment on every read and write of the data folders ends with EIO, while the
- * processes run. Some systems stop, some answer every write with an error, and some go on from memory and acknowledge what
- * they cannot keep. Healing kills the nodes, mounts their file systems again and starts them; what was not synced when the
- * disk failed is lost.
+ * Makes every read and write in the data folders of some nodes fail with EIO while their processes keep running. Some
+ * systems exit, some reject every write, and some keep serving from memory and acknowledge writes that they cannot persist.
+ * Healing kills the nodes, remounts their file systems and restarts them. Data that was not synced when the disk failed is
+ * lost.
  */
 import { type ClusterWith, planTargets } from '../harness/index.ts'
 import { checkDisksHealed, findNodesByWrite } from './shared/disks.ts'
 import { countEvidence, defineNodeFault, nodeNames, targetsOnly } from './shared/nodes.ts'
 
-/** A repair is tried again when something started the node meanwhile, which then holds its broken file system. */
+/** Repair attempts. A repair fails if something restarts the node meanwhile, because the node keeps the broken file system busy. */
 const REPAIRS = 3
 
 export default defineNodeFault({
@@ -36,7 +36,7 @@ export default defineNodeFault({
   healed: checkDisksHealed,
 })
 
-/** An unmounted disk is one whose repair failed half-way. */
+/** An unmounted disk counts as failing: its repair stopped halfway. */
 const findFailing = (
   cluster: ClusterWith<'disks'>,
   nodes: readonly string[],

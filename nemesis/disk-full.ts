@@ -1,6 +1,6 @@
 /**
- * Fills the file systems of the data folders. A system that frees space itself (an old log segment) can write that much
- * again. Healing gives the space back and starts the nodes that ended for lack of it.
+ * Fills the file systems that hold the data folders. If the system frees space, say by deleting an old log segment, it can
+ * reuse that space. Healing frees the disks and restarts any nodes that exited.
  */
 import { planTargets } from '../harness/index.ts'
 import { checkDisksHealed, findNodesByWrite } from './shared/disks.ts'

@@ -1,19 +1,19 @@
 /**
- * Limits how many bytes a second the processes of some nodes may read and write. A sync waits for its share; writes to the
- * page cache are not slowed until they have to be written out. A node that restarts meanwhile has no limit.
+ * Limits the disk throughput of some nodes' processes. Syncs are throttled, but writes to the page cache are only slowed
+ * once they are written back. A node that restarts during the fault is no longer limited.
  */
 import { z } from 'zod'
 import { type ClusterWith, type Evidence, planTargets, targets } from '../harness/index.ts'
 import { defineNodeFault } from './shared/nodes.ts'
 
-/** The measurement takes half a second, the start of the limit included, and is this inexact. */
+/** The measured rate may exceed the limit by this factor: the measurement lasts only half a second, including the ramp-up. */
 const TOLERANCE = 1.5
 
 export default defineNodeFault({
   summary: 'limits the disk throughput of nodes',
   schema: z.strictObject({
     targets,
-    /** Of reads, and of writes. */
+    /** Applies separately to reads and to writes. */
     bytesPerSecond: z
       .int()
       .min(16_384)

@@ -1,7 +1,7 @@
 /**
- * Makes disk writes hang: each waits in the kernel until the fault is healed, and then completes. Reads of cached data go
- * on, and so do clock and network, so the other nodes take the node for healthy until it has to write. Freezing a file
- * system first writes out what is unsynced, so no data is at risk.
+ * Makes disk writes hang: each blocks in the kernel until the fault is healed, and then completes. Cached reads, the clock
+ * and the network still work, so the node looks healthy to its peers until it has to write. Freezing a file system flushes
+ * it first, so no data is at risk.
  */
 import { planTargets } from '../harness/index.ts'
 import { checkDisksHealed, findNodesByWrite } from './shared/disks.ts'

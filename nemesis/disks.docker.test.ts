@@ -1,6 +1,6 @@
 /**
- * Every disk fault on a real PostgreSQL server with fsync=on: what the server's clients notice of it, the
- * fault's own evidence, and what is there after healing. One server bears them all, the worst ones last.
+ * Runs every disk fault against a real PostgreSQL server with fsync=on, and checks what clients see, the fault's evidence
+ * and the data after healing. All tests share one server, so the most destructive ones come last.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { monotonicMs } from '../harness/clock.ts'
@@ -51,7 +51,7 @@ const sql = async (text: string): Promise<string> => {
   }
 }
 
-/** The server's code for what is wrong, or what the connection says; undefined when nothing is. */
+/** Runs a statement and returns its SQLSTATE or connection error, or undefined if it succeeds. */
 const failureOf = async (text: string): Promise<string | undefined> => {
   try {
     await sql(text)
@@ -61,7 +61,7 @@ const failureOf = async (text: string): Promise<string | undefined> => {
   }
 }
 
-/** Waits for evidence as a run does, and prints what it says and how long the work took. */
+/** Runs `work`, polls for evidence as a real run does, and prints the evidence and the duration of `work`. */
 const shown = async (
   what: string,
   work: () => Promise<unknown>,
@@ -97,7 +97,7 @@ const suffer = async <P extends Json, D extends Json>(
   } finally {
     await fault.heal(cluster)
   }
-  // Again: healing may be repeated.
+  // Heal a second time, because healing must be idempotent.
   const healed = await shown(
     `${name} healed`,
     () => fault.heal(cluster),
@@ -124,7 +124,7 @@ describe('disk faults', () => {
     expect(committed).toBe(true)
   })
 
-  it('disk-slow: a commit of 512 KiB takes seconds at 256 KiB a second', async () => {
+  it('disk-slow: a commit of 512 KiB takes over a second at 256 KiB/s', async () => {
     const commit = async (): Promise<number> => {
       const begun = monotonicMs()
       const random = "(SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 16384))"
@@ -142,7 +142,7 @@ describe('disk faults', () => {
     expect(slow).toBeGreaterThan(3 * after)
   })
 
-  it('disk-full: the server says so, and goes on when there is space again', async () => {
+  it('disk-full: writes fail with a disk-full error, and succeed after healing', async () => {
     const filling = `INSERT INTO big (filling) SELECT repeat(md5(n::text), 100) FROM generate_series(1, 20000) n`
     await suffer('disk-full', diskFull, { targets }, async () => {
       expect(await failureOf(filling)).toBe('53100')
@@ -151,7 +151,7 @@ describe('disk faults', () => {
     expect(await failureOf(filling)).toBeUndefined()
   })
 
-  it('disk-error: nothing can be committed, and what was is there afterwards', async () => {
+  it('disk-error: commits fail, and earlier commits survive', async () => {
     await sql(`INSERT INTO element VALUES (1)`)
     await suffer('disk-error', diskError, { targets }, async () => {
       expect(await failureOf('INSERT INTO element VALUES (2)')).toBeDefined()
@@ -169,9 +169,9 @@ describe('disk faults', () => {
     expect(await sql('SELECT count(*) FROM element WHERE value >= 100')).toBe('20')
   })
 
-  it('snapshot-restore: what was committed since is gone, what was before is there', async () => {
+  it('snapshot-restore: commits after the snapshot are lost, and earlier ones survive', async () => {
     await sql('INSERT INTO element VALUES (200)')
-    // Writes go on until the server is killed: a busy machine takes the snapshot late.
+    // Keep writing until the server is killed, because a busy host may take the snapshot late.
     let last = 200
     let isKilled = false
     const writing = (async () => {
@@ -193,7 +193,7 @@ describe('disk faults', () => {
 
 describe('damage to files', () => {
   const common = { targets, seed: 1, killFirst: true } as const
-  /** A table of 100 rows on 100 pages, all written out. */
+  /** Creates a table of 100 rows on 100 pages, flushes it to disk, and returns the path of its file. */
   const table = async (name: string): Promise<string> => {
     await sql(`CREATE TABLE ${name} (id int, filling text)`)
     await sql(`ALTER TABLE ${name} ALTER filling SET STORAGE PLAIN`)
@@ -230,7 +230,7 @@ describe('damage to files', () => {
     await expect(ready()).rejects.toThrow(/incorrect checksum in control file|p1 .*ended/)
   })
 
-  it('a glob that matches nothing is one clear line, and nothing is damaged', async () => {
+  it('a glob that matches nothing fails with an error that lists existing files', async () => {
     const plan = { targets, seed: 1, glob: 'no/such/*.file', flips: 1 }
     await expect(bitflip.inject(cluster, plan)).rejects.toThrow(
       /^no file with content matches "no\/such\/\*\.file" in the data folder of p1: it has \d+ files, such as postgres\//,

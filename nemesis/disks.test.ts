@@ -51,11 +51,11 @@ describe.each(Object.entries(faults))('plans of %s', (_, fault) => {
   })
 })
 
-test('a power failure first takes all nodes at once', () => {
+test('the first power failure hits all nodes at once', () => {
   expect(loseUnsynced.plan(topology(3), random(1), 0)).toEqual({ targets: 'all' })
 })
 
-test('a plan by hand may leave out the glob, and may not leave out the rest', () => {
+test('a handwritten plan may omit the glob, but other fields must be present and in range', () => {
   const plan = { targets: ['n1'], seed: 1, flips: 3 }
   expect(bitflip.schema.parse(plan)).toEqual({ ...plan, glob: '**/*' })
   expect(bitflip.schema.safeParse({ ...plan, flips: 0 }).success).toBe(false)

@@ -1,4 +1,4 @@
-/** Takes nodes back to the version before, as operators do when an upgrade went wrong. */
+/** Rolls nodes back to the previous version, as operators do after a failed upgrade. */
 import { defineVersionFault } from './shared/versions.ts'
 
 export default defineVersionFault(

@@ -1,7 +1,4 @@
-/**
- * Delivers some packets twice, as a network does that learns a new path. TCP drops the copies; requests over UDP arrive
- * again.
- */
+/** Delivers some packets twice, as can happen when a route changes. TCP drops the copies, but UDP requests arrive twice. */
 import { z } from 'zod'
 import { defineLinkFault, links, planLinks } from './shared/links.ts'
 import { compareRoundTrips, isLikely, type RoundTrip } from './shared/round-trips.ts'

@@ -1,7 +1,6 @@
 /**
- * Lets the processes of some nodes open only a few more files than they have open, so that they accept no connection and
- * roll no log. It lowers their soft limit, like a wrong setting by an administrator; a process that starts later has the
- * usual limit. Healing restarts nodes that ended for lack of files.
+ * Lowers the soft limit on open files to just above what each process already has open, so that the node cannot accept
+ * connections or roll its log. Processes that start later get the normal limit. Healing restarts any nodes that exited.
  */
 import { z } from 'zod'
 import { type ClusterWith, planTargets, targets } from '../harness/index.ts'
@@ -11,12 +10,12 @@ export default defineNodeFault({
   summary: 'limits the number of open files',
   schema: z.strictObject({
     targets,
-    /** How many files more than now each process may open. */
+    /** How many additional files each process may open. */
     spare: z.number().int().min(0).max(100_000),
   }),
   needs: ['fds', 'processes'],
   harm: 'may-end-targets',
-  // A system may end for lack of files.
+  // A node may exit when it runs out of file descriptors.
   acts: 'node',
   evidence: 'the main process’s limit and number of open files, read from the kernel',
   plan: (topology, random, nth) => ({
@@ -46,7 +45,7 @@ export default defineNodeFault({
   },
   async healed(cluster, { targets, done }) {
     const limits = await readLimits(cluster, targets)
-    // A process that started since has its own limit, which may be any but the lowered one.
+    // A restarted process has its own limit, so accept any value above the lowered one.
     const free = limits.filter((limit, place) => limit > done.limits[place]!).length
     return countEvidence(free, targets, `nodes may open files again: ${limits.join(', ')}`)
   },

@@ -1,7 +1,7 @@
 /**
- * Adds nodes to the tested system while it serves: those that were removed before, else spare nodes that have never run. A
- * new member has to learn everything from the others, and raises the size of a majority before it can count towards one. An
- * addition whose answer is lost is looked up until it is decided.
+ * Adds nodes to the running system: previously removed nodes first, then spare nodes that have never run. A new member has
+ * to catch up from the others, and it may raise the quorum size before it can vote. If the reply to an addition is lost,
+ * schism polls the member list until the outcome is known.
  */
 import { z } from 'zod'
 import { defineFault } from '../harness/index.ts'
@@ -18,7 +18,7 @@ export default defineFault<
   schema: z.strictObject({
     /** How many nodes are added. */
     count: z.number().int().min(1).max(10),
-    /** Also where those that answer would be no majority with the new one. */
+    /** Add nodes even if the responsive members would not be a majority afterwards. */
     force: z.literal(true).exactOptional(),
   }),
   unknownNodes: () => [],

@@ -1,6 +1,6 @@
 /**
- * Kills every process of some nodes at once. What the kernel had accepted survives, because the page cache outlives a
- * process: this finds data that was never written, and `lose-unsynced` finds data that was never synced.
+ * Kills every process of some nodes at once. Completed writes survive, because the page cache outlives the process. So this
+ * fault finds data that was never written, while `lose-unsynced` finds data that was never synced.
  */
 import { planTargets } from '../harness/index.ts'
 import {

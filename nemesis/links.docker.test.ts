@@ -1,7 +1,4 @@
-/**
- * What each fault of the network does to a real etcd, and that its healing undoes it: one cluster of three
- * members for all of them.
- */
+/** Tests each network fault and its healing on a real etcd. All tests share one three-member cluster. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../harness/cluster/cluster.ts'
 import { dockerCluster } from '../harness/cluster/docker/docker.ts'
@@ -39,7 +36,7 @@ afterAll(() => cluster?.down())
 
 const b64 = (text: string): string => Buffer.from(text).toString('base64')
 
-/** How long a write takes at a member, ms; undefined when it is not done in this time. */
+/** The latency of a write at a member in ms, or undefined if it fails or times out. */
 const writeMs = async (node: string, withinMs = 2000, bytes = 1): Promise<number | undefined> => {
   const { address } = cluster.nodes.find(({ name }) => name === node)!
   const start = performance.now()
@@ -55,18 +52,18 @@ const writeMs = async (node: string, withinMs = 2000, bytes = 1): Promise<number
   return isDone ? performance.now() - start : undefined
 }
 
-/** The times of writes one after another; one that is not done counts as 2 s. */
+/** The latencies of sequential writes. A failed write counts as 2 s. */
 const writesMs = async (node: string, count: number): Promise<readonly number[]> => {
   const times: number[] = []
   for (let n = 0; n < count; n++) times.push((await writeMs(node)) ?? 2000)
   return times
 }
 
-/** The shortest and the longest time: a busy machine makes a write late, but none early. */
+/** The lowest and highest write latency. A busy host can slow a write down, but never speed it up. */
 const shortest = async (node: string, count = 5) => Math.min(...(await writesMs(node, count)))
 const longest = async (node: string, count: number) => Math.max(...(await writesMs(node, count)))
 
-/** Waits for a write that takes less: what made all of them slow is gone. */
+/** Waits until some write is faster than `thanMs`, which shows that the fault is gone. */
 const becomesFaster = (node: string, thanMs: number) =>
   expect.poll(() => shortest(node), { timeout: 30_000 }).toBeLessThan(thanMs)
 
@@ -91,7 +88,7 @@ const kernelCounter = async (node: string, name: string): Promise<number> => {
   return Number(lines[at + 1]?.split(' ')[lines[at]!.split(' ').indexOf(name)])
 }
 
-/** Injects a fault, proves it, looks at what it does, heals it and proves that; whatever happened. */
+/** Injects a fault, waits for its evidence and runs `look`. Always heals, and then waits for evidence of the healing. */
 const during = async <P extends Json, D extends Json>(
   fault: Fault<P, D>,
   plan: P,
@@ -116,17 +113,17 @@ const during = async <P extends Json, D extends Json>(
 }
 
 describe('etcd', () => {
-  it('is slow to agree over slow links, and fast again', async () => {
+  it('commits slowly over delayed links, and quickly after healing', async () => {
     const node = await leader()
     const plan = { links: { of: [node] }, ms: 60, jitterMs: 6, distribution: 'normal' } as const
     await during(slow, plan, async () => {
-      // There and back.
+      // The delay applies in both directions.
       expect(await shortest(node)).toBeGreaterThan(90)
     })
     await becomesFaster(node, 90)
   })
 
-  it('is slow for its clients alone when only their links are', async () => {
+  it('is slow only for the clients of a node whose client links are delayed', async () => {
     const node = await leader()
     const links = { of: [node], with: 'clients' } as const
     const plan = { links, ms: 60, jitterMs: 0, distribution: 'uniform' } as const
@@ -137,7 +134,7 @@ describe('etcd', () => {
     })
   })
 
-  it('waits for packets to be sent again over lossy links', async () => {
+  it('retransmits packets over lossy links, which slows writes', async () => {
     const node = await leader()
     const sentAgain = () => kernelCounter(node, 'TCPLostRetransmit')
     const before = await sentAgain()
@@ -148,7 +145,7 @@ describe('etcd', () => {
     await becomesFaster(node, 150)
   })
 
-  it('is unharmed by duplicates, which its kernel notices', async () => {
+  it('keeps accepting writes while its kernel counts duplicate packets', async () => {
     const node = await leader()
     const before = await kernelCounter(node, 'TCPDSACKOldSent')
     await during(duplicate, { links: { of: [node] }, percent: 50 }, async () => {
@@ -157,7 +154,7 @@ describe('etcd', () => {
     expect(await kernelCounter(node, 'TCPDSACKOldSent')).toBeGreaterThan(before)
   })
 
-  it('gets its segments out of order over links that reorder', async () => {
+  it('receives TCP segments out of order over links that reorder', async () => {
     const node = await leader()
     const before = await kernelCounter(node, 'TCPOFOQueue')
     await during(
@@ -170,7 +167,7 @@ describe('etcd', () => {
     expect(await kernelCounter(node, 'TCPOFOQueue')).toBeGreaterThan(before)
   })
 
-  it('waits for damaged packets to be sent again', async () => {
+  it('has slow writes while packets are corrupted', async () => {
     const node = await leader()
     await during(corrupt, { links: { of: [node], with: 'all' }, percent: 20 }, async () => {
       expect(await longest(node, 30)).toBeGreaterThan(150)
@@ -178,7 +175,7 @@ describe('etcd', () => {
     await becomesFaster(node, 150)
   })
 
-  it('takes seconds for a large value over narrow links', async () => {
+  it('takes over a second to write a large value with limited bandwidth', async () => {
     const node = await leader()
     const large = 100_000
     await during(bandwidth, { links: { of: [node], way: 'out' }, kbitS: 512 }, async () => {
@@ -189,13 +186,13 @@ describe('etcd', () => {
     await expect.poll(again, { timeout: 30_000 }).toBeLessThan(1000)
   })
 
-  it('connects again when its connections are cut', async () => {
+  it('accepts writes again after its connections are reset', async () => {
     await during(reset, { links: { of: 'all' } }, async () => {
       await expect.poll(async () => writeMs(await leader()), { timeout: 30_000 }).toBeDefined()
     })
   })
 
-  it('agrees without the clients of a node, and they cannot write there', async () => {
+  it('accepts writes at other nodes while one node is cut off from its clients', async () => {
     const node = await leader()
     await during(partition, { shape: 'clients', targets: [node] }, async () => {
       expect(await writeMs(node, 500)).toBeUndefined()
@@ -204,7 +201,7 @@ describe('etcd', () => {
     })
   })
 
-  it('survives packets of an old leader that were held and come all at once', async () => {
+  it('accepts writes after the held packets of an old leader arrive all at once', async () => {
     const old = await leader()
     await during(partition, { shape: 'isolate', targets: [old], hold: true }, async () => {
       expect(await writeMs(old, 500)).toBeUndefined()
@@ -217,7 +214,7 @@ describe('etcd', () => {
     await expect.poll(async () => writeMs(await leader()), { timeout: 30_000 }).toBeDefined()
   })
 
-  it('is cut as the last plan says, whatever the one before did with packets', async () => {
+  it('is partitioned as the latest plan says, whether the previous one held or dropped packets', async () => {
     const [one, other] = cluster.nodes.map(({ name }) => name) as [string, string]
     const held = { shape: 'isolate', targets: [one], hold: true } as const
     await during(partition, held, () =>
@@ -228,7 +225,7 @@ describe('etcd', () => {
     )
   })
 
-  it('keeps its leader, or finds one, when one link is cut in one direction', async () => {
+  it('accepts writes while one link from the leader is cut in one direction', async () => {
     const from = await leader()
     const to = cluster.nodes.find(({ name }) => name !== from)!.name
     await during(partition, { shape: 'link', from, to, way: 'one' }, async () => {
@@ -236,7 +233,7 @@ describe('etcd', () => {
     })
   })
 
-  it('is cut in drawn halves, and in a third and the rest', async () => {
+  it('can be partitioned with random-halves and minority-third', async () => {
     for (const shape of ['random-halves', 'minority-third'] as const)
       await during(partition, { shape }, async () => {})
   })

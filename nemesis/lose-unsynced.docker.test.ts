@@ -1,6 +1,6 @@
 /**
- * The known answers of a power failure of all nodes at once: who acknowledges before it has synced loses
- * what it acknowledged, who syncs first loses nothing.
+ * Cuts the power of all nodes in systems whose behaviour is known: a system that acknowledges before it syncs loses
+ * acknowledged writes, and a system that syncs first loses nothing.
  */
 import { describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../harness/cluster/cluster.ts'
@@ -53,8 +53,8 @@ const survive = async (
 }
 
 /**
- * Whether one of three power failures loses an acknowledged add. A single one may lose nothing: the kernel writes data out
- * when it likes, and whenever any process of the host calls `sync`.
+ * Whether one of three power failures loses an acknowledged add. A single one may lose nothing: the kernel may write back
+ * dirty pages at any time, and does so whenever any process of the host calls `sync`.
  */
 const losesAdds = async (...test: Parameters<typeof survive>): Promise<boolean> => {
   for (let attempt = 0; attempt < 3; attempt++) {
@@ -72,7 +72,7 @@ describe('after a power failure of all nodes', () => {
     expect(await losesAdds('postgres', postgres, { fsync: 'off' })).toBe(true)
   })
 
-  it('PostgreSQL with fsync=on has all of them', async () => {
+  it('PostgreSQL with fsync=on has kept every acknowledged row', async () => {
     const { acknowledged, kept } = await survive('postgres', postgres, { fsync: 'on' })
     expect(kept).toBe(acknowledged)
   })

@@ -1,10 +1,10 @@
 /**
- * Simulates a power failure: kills the processes of some nodes and discards what they had written but not synced. A system
- * that acknowledges before it syncs loses acknowledged writes here and only here, because a kill keeps what the kernel had
- * accepted. Replication alone does not survive it on all nodes at once.
+ * Simulates a power failure: kills the processes of some nodes and discards their unsynced writes. A system that
+ * acknowledges before it syncs loses acknowledged writes here, but not under `kill`, which leaves the page cache intact.
+ * Replication does not help if all nodes fail at once.
  *
- * Limits: the kernel itself writes out what is older than about 30 s, so that may be kept; single pages are whole or
- * absent, never torn; and synced data is always kept, as with a disk that does not lie.
+ * Limitations: the kernel writes back dirty pages after about 30 s, so older data may survive. A page is kept or lost as a
+ * whole, never torn. Synced data always survives, as on a disk that honours fsync.
  */
 import { planTargets } from '../harness/index.ts'
 import { checkDisksHealed } from './shared/disks.ts'
@@ -18,7 +18,7 @@ export default defineNodeFault({
   acts: 'node',
   weight: 4,
   evidence: 'an unsynced test file is lost, a synced one is kept; the process is gone',
-  // All nodes come first: a majority that keeps its data would restore the others.
+  // The first episode hits all nodes, because a majority that kept its data would repair the others.
   plan: (topology, random, nth) => ({
     targets: nth === 0 ? 'all' : planTargets(topology, random, nth, 'all'),
   }),

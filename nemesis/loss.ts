@@ -1,7 +1,7 @@
 /**
- * Drops some packets, singly or several in a row, like a bad cable or an overloaded switch. TCP repairs that and becomes
- * slow; protocols over UDP, and those that give up early, do not. The receiver's kernel drops them, so the sender learns
- * nothing.
+ * Drops some packets, singly or in bursts, like a bad cable or an overloaded switch. TCP retransmits and slows down; UDP
+ * protocols and those with short timeouts lose messages. The receiver's kernel drops the packets, so the sender gets no
+ * error.
  */
 import { z } from 'zod'
 import { defineLinkFault, links, planLinks } from './shared/links.ts'
@@ -13,7 +13,7 @@ export default defineLinkFault({
   schema: z.strictObject({
     links,
     percent: z.number().min(0.01).max(100),
-    /** Packets lost in a row each time; absent: each by itself. */
+    /** The number of consecutive packets in each loss. By default, packets are dropped independently. */
     burst: z.int().min(2).max(1000).exactOptional(),
   }),
   evidence: 'the kernel’s count of dropped packets, and echo requests over other links',
@@ -29,7 +29,7 @@ export default defineLinkFault({
     const packets = counts.reduce((sum, count) => sum + count.packets, 0)
     const lost = counts.reduce((sum, count) => sum + count.touched, 0)
     const planned = (packets * percent) / 100
-    // On each link, for IPv4 and IPv6, a burst may have begun that is not over.
+    // Each link may be in the middle of a burst, once for IPv4 and once for IPv6.
     const unfinished = burst > 1 ? 2 * burst * shaped.length : 1
     const isAsPlanned =
       packets > 0 &&

@@ -1,16 +1,16 @@
 /**
- * Limits the memory of some nodes. `limit` leaves them room to grow. `pressure` takes the page cache away, so that every
- * read goes to the disk. `oom` takes all memory, until the kernel kills one of the node's processes in the middle of an
- * allocation, a point that no other kill chooses. Healing lifts the limits and starts the nodes that were killed.
+ * Limits the memory of some nodes. `limit` leaves them some room to grow. `pressure` evicts the page cache, so that reads go
+ * to the disk. `oom` exhausts the memory until the kernel kills one of the node's processes in the middle of an allocation,
+ * a point that other kills rarely hit. Healing lifts the limits and restarts the killed nodes.
  */
 import { z } from 'zod'
 import { type ClusterWith, planTargets, type Targets, targets } from '../harness/index.ts'
 import { countEvidence, defineNodeFault, nodeNames } from './shared/nodes.ts'
 
 const MB = 2 ** 20
-/** Room for what a node allocates while its limit is being set. */
+/** Headroom for memory that a node allocates while its limit is being set. */
 const OOM_SPARE_MB = 2
-/** The least limit that container engines accept. */
+/** The smallest limit that container engines accept. */
 const LEAST_BYTES = 6 * MB
 
 const spareMb = z.number().min(0).max(1_000_000)
@@ -18,9 +18,9 @@ const spareMb = z.number().min(0).max(1_000_000)
 export default defineNodeFault({
   summary: 'limits the memory of nodes, or makes the kernel kill them (OOM)',
   schema: z.discriminatedUnion('kind', [
-    /** What is in use, cache included, and so many MiB more. */
+    /** The limit is the current usage, including the page cache, plus `spareMb` MiB. */
     z.strictObject({ kind: z.literal('limit'), targets, spareMb }),
-    /** What the kernel cannot take back, and so many MiB more. */
+    /** The limit is the memory that the kernel cannot reclaim, plus `spareMb` MiB. */
     z.strictObject({ kind: z.literal('pressure'), targets, spareMb }),
     z.strictObject({ kind: z.literal('oom'), targets }),
   ]),
@@ -33,7 +33,7 @@ export default defineNodeFault({
     const targets: Targets = planTargets(topology, random, nth, 'minority')
     return kind === 'oom' ? { kind, targets } : { kind, targets, spareMb: random.pick([4, 16]) }
   },
-  /** @returns the limits in bytes, and the process ids before */
+  /** @returns the limits in bytes, and the process IDs before the injection */
   async inject(cluster, nodes, plan) {
     const pids = await listPids(cluster, nodes)
     const limits = await Promise.all(

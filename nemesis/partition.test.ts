@@ -14,7 +14,7 @@ const topology = (size: number, hasPrimaries = true): Topology => ({
 const names = (size: number) => topology(size).members.map(({ name }) => name)
 
 describe('shapes', () => {
-  test('isolating a node cuts it off in both directions and nobody else', () => {
+  test('isolating a node cuts its links in both directions, and no other links', () => {
     expect(grudgeOf({ shape: 'isolate', targets: ['n1'] }, names(3))).toEqual({
       n1: ['n2', 'n3'],
       n2: ['n1'],
@@ -22,14 +22,14 @@ describe('shapes', () => {
     })
   })
 
-  test('a link between a node and its own role cuts it from the others, and not from itself', () => {
+  test('cutting the link between a node and its own role isolates it, but not from itself', () => {
     const plan = { shape: 'link', from: 'n1', to: 'server' } as const
     expect(grudgeOf(plan, names(3), topology(3).members)).toEqual(
       grudgeOf({ shape: 'isolate', targets: ['n1'] }, names(3)),
     )
   })
 
-  test('nodes apart are cut off from each other too', () => {
+  test('apart also cuts the targets off from each other', () => {
     expect(grudgeOf({ shape: 'apart', targets: ['n1', 'n2'] }, names(4))).toEqual({
       n1: ['n2', 'n3', 'n4'],
       n2: ['n1', 'n3', 'n4'],
@@ -38,23 +38,23 @@ describe('shapes', () => {
     })
   })
 
-  test('a deaf node hears nobody but is heard', () => {
+  test('a deaf node can send but not receive', () => {
     expect(grudgeOf({ shape: 'deaf', targets: ['n1'] }, names(3))).toEqual({ n1: ['n2', 'n3'] })
   })
 
-  test('a mute node hears everybody but is not heard', () => {
+  test('a mute node can receive but not send', () => {
     expect(grudgeOf({ shape: 'mute', targets: ['n1'] }, names(3))).toEqual({
       n2: ['n1'],
       n3: ['n1'],
     })
   })
 
-  test('a bridge keeps one node between two sides', () => {
+  test('a bridge separates two sides and leaves the middle node connected to both', () => {
     const plan: PartitionPlan = { shape: 'bridge', left: ['n1'], middle: 'n2', right: ['n3'] }
     expect(grudgeOf(plan, names(3))).toEqual({ n1: ['n3'], n3: ['n1'] })
   })
 
-  test('clients lose their targets, and nodes keep each other', () => {
+  test('the clients shape cuts the targets off from clients only', () => {
     expect(grudgeOf({ shape: 'clients', targets: ['n1'] }, names(3))).toEqual({
       n1: ['clients'],
       clients: ['n1'],
@@ -67,19 +67,19 @@ describe('shapes', () => {
     expect(grudgeOf({ ...link, way: 'one' }, names(3))).toEqual({ n2: ['n1'] })
   })
 
-  test('a plan without links is refused', () => {
+  test('a plan that would cut no link is rejected', () => {
     const refuses = partition.refuses!
     expect(refuses({ shape: 'link', from: 'n1', to: 'n1' }, topology(3))).toContain('to itself')
     expect(refuses({ shape: 'isolate', targets: ['n1'] }, topology(1))).toContain('clients')
     expect(refuses({ shape: 'clients', targets: ['n1'] }, topology(1))).toBeUndefined()
   })
 
-  test('only what is held needs a queue', () => {
+  test('only a plan with hold needs the ability to hold packets', () => {
     expect(partition.needsFor!({ shape: 'isolate', targets: ['n1'], hold: true })).toEqual(['hold'])
     expect(partition.needsFor!({ shape: 'isolate', targets: ['n1'] })).toEqual([])
   })
 
-  test('in a majorities ring everybody sees a majority, and no two the same', () => {
+  test('in a majorities ring, every node sees a different majority', () => {
     for (const size of [4, 5, 6, 7, 9]) {
       const grudge = grudgeOf({ shape: 'majorities-ring', order: names(size) }, names(size))
       const seen = names(size).map((node) =>
@@ -95,7 +95,7 @@ describe('shapes', () => {
 })
 
 describe('plans', () => {
-  test('the first one isolates the primary, where there is one', () => {
+  test('the first plan isolates the primary if there is one', () => {
     expect(partition.plan(topology(5), random(1), 0)).toEqual({
       shape: 'isolate',
       targets: 'primary',
@@ -105,7 +105,7 @@ describe('plans', () => {
     })
   })
 
-  test('every plan is valid, names only members, and cuts some link but not every one', () => {
+  test('every generated plan is valid, names only members, and cuts at least one link', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 9 }),

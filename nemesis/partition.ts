@@ -1,11 +1,12 @@
 /**
- * Cuts links: the receiver's kernel drops the packets, so connections hang as they do when a switch fails, instead of being
- * refused. Clients stay connected to every node, except with the shape `clients`. One isolated node, above all the leader,
- * shows most bugs (Alquraan et al., OSDI 2018), so that comes first; then the shapes of Jepsen's nemesis. With `hold`,
- * packets are kept and delivered together when the fault is healed: old messages then meet a new leader.
+ * Partitions the network. The receiver's kernel drops the packets, so connections hang, as they do when a switch fails,
+ * rather than being refused. Clients can still reach every node, except with the shape `clients`. Isolating a single node,
+ * especially the leader, exposes most partition bugs (Alquraan et al., OSDI 2018), so generated plans try that first and
+ * then Jepsen's other shapes. With `hold`, packets are queued and delivered on healing, so stale messages reach a new
+ * leader.
  *
- * Helpers count as other nodes, so an isolated worker loses its database. Where a plan names a node, it may also name a
- * role or a service.
+ * Helpers count as nodes, so an isolated worker also loses its database. A plan may name a role or a service wherever it can
+ * name a node.
  */
 import { z } from 'zod'
 import {
@@ -32,23 +33,23 @@ import { measureRoundTrips } from './shared/round-trips.ts'
 const names = z.array(z.string()).min(1).readonly()
 
 const schema = z.discriminatedUnion('shape', [
-  /** The targets on one side, all other nodes on the other; held packets arrive when the fault is healed. */
+  /** Separates the targets from all other nodes. With `hold`, the blocked packets are delivered on healing. */
   z.strictObject({ shape: z.literal('isolate'), targets, hold: z.literal(true).exactOptional() }),
-  /** Each target is alone: cut off from the other targets too. */
+  /** Isolates each target from every other node, including the other targets. */
   z.strictObject({ shape: z.literal('apart'), targets }),
-  /** One-way: the targets receive nothing (`deaf`), or nothing that they send arrives (`mute`). */
+  /** A one-way partition that drops packets to the targets (`deaf`) or from the targets (`mute`). */
   z.strictObject({ shape: z.enum(['deaf', 'mute']), targets }),
-  /** Two sides; a node on neither side reaches both. */
+  /** Separates two sides. A node on neither side can reach both. */
   z.strictObject({ shape: z.literal('halves'), left: names, right: names }),
-  /** The same with sides drawn at the injection: halves, or less than a third of the nodes on one. */
+  /** Like `halves`, with random sides chosen at injection time: two halves, or under a third of the nodes against the rest. */
   z.strictObject({ shape: z.enum(['random-halves', 'minority-third']) }),
-  /** Two sides that only one node in the middle still connects. */
+  /** Separates two sides, but `middle` can still reach both. */
   z.strictObject({ shape: z.literal('bridge'), left: names, middle: z.string(), right: names }),
-  /** Every node sees a majority, no two the same: its neighbours in this order. */
+  /** Arranges the nodes in a ring in this order. Each node sees only its neighbours, which form a different majority for each. */
   z.strictObject({ shape: z.literal('majorities-ring'), order: names }),
-  /** The targets lose their clients and no nodes. */
+  /** Cuts the targets off from clients, but not from other nodes. */
   z.strictObject({ shape: z.literal('clients'), targets }),
-  /** One link; in the other direction as well unless `way` is `one`. */
+  /** Cuts a single link, in both directions unless `way` is `one`. */
   z.strictObject({
     shape: z.literal('link'),
     from: z.string(),
@@ -129,7 +130,7 @@ export default defineFault<PartitionPlan, Done, 'partition'>({
   },
 })
 
-/** Only a plan that holds packets needs `traffic`, so `needs` does not promise it. `needsFor` asks for it. */
+/** Only plans with `hold` need `traffic`, so it is requested in `needsFor` rather than `needs`, and the type does not include it. */
 const withTraffic = (cluster: Cluster): ClusterWith<'traffic'> => {
   if (cluster.traffic === undefined) throw new Error('this cluster cannot hold packets')
   return cluster as ClusterWith<'traffic'>
@@ -138,13 +139,13 @@ const withTraffic = (cluster: Cluster): ClusterWith<'traffic'> => {
 const cutsLinks = (grudge: Grudge): boolean =>
   Object.entries(grudge).some(([to, senders]) => senders.some((from) => from !== to))
 
-/** Resolves roles and draws sides: the result names nodes. */
+/** Resolves roles and picks random sides, so that the returned plan lists concrete nodes. */
 const resolvePlan = async (cluster: Cluster, plan: PartitionPlan): Promise<PartitionPlan> => {
   if ('targets' in plan) return { ...plan, targets: await resolveTargets(cluster, plan.targets) }
   if (plan.shape !== 'random-halves' && plan.shape !== 'minority-third') return plan
   const all = nodeNames(cluster)
   const minority = await resolveTargets(cluster, 'minority')
-  // The drawn nodes come first; the shape decides how many of them are on the small side.
+  // Put the randomly chosen nodes first. The shape decides how many of them form the smaller side.
   const order = [...minority, ...all.filter((name) => !minority.includes(name))]
   const size =
     plan.shape === 'random-halves'
@@ -171,7 +172,7 @@ function plan(topology: Topology, random: Random, nth: number): PartitionPlan {
     { shape: 'deaf', targets: hasPrimaries ? 'primary' : one },
     { shape: 'mute', targets: hasPrimaries ? 'primary' : one },
   ]
-  // A short run has only one partition, and gossip finds a way around the shapes that come later.
+  // A short run has only one partition, and gossip would route around the other shapes.
   if (nth === 0 && hasMaelstromFaults) return random.pick(shapes.slice(0, 2))
   if (hasPrimaries) shapes.push({ shape: 'isolate', targets: 'primary' })
   if (all.length >= 3) {
@@ -181,14 +182,14 @@ function plan(topology: Topology, random: Random, nth: number): PartitionPlan {
       { shape: 'link', from: first, to: second, way: 'both' },
     )
   }
-  // With three nodes the neighbours are all other nodes, and nothing would be cut.
+  // In a ring of three, every node is a neighbour of the others, so nothing would be cut.
   if (all.length >= 4) shapes.push({ shape: 'majorities-ring', order: all })
   return random.pick(shapes.filter(({ shape }) => !hasMaelstromFaults || shape !== 'clients'))
 }
 
 /**
- * Cuts a service, or one of its nodes, from a service that it calls. The first cut isolates a node, which cuts a link
- * with traffic even if some dependencies only order the start.
+ * Cuts a service, or one of its nodes, off from a service that it calls. Some dependencies only set the start order and
+ * carry no traffic, so the first episode isolates a whole node, which is sure to cut a link in use.
  */
 const cutDependency = (topology: Topology, random: Random, nth: number): PartitionPlan => {
   const { members, dependencies = [] } = topology
@@ -206,7 +207,7 @@ const cutDependency = (topology: Topology, random: Random, nth: number): Partiti
     isolate,
     { shape: 'link', from: caller, to, way: 'both' },
     { shape: 'link', from, to, way: 'both' },
-    // Requests arrive and their answers do not.
+    // Requests arrive, but their replies are dropped.
     { shape: 'link', from: to, to: caller, way: 'one' },
   ])
 }
@@ -220,8 +221,9 @@ const listNames = (plan: Exclude<PartitionPlan, { targets: unknown }>): readonly
 }
 
 /**
- * Which node drops packets of which others, for a plan whose targets are resolved.
- * @param members those whose roles and services the plan may name
+ * Computes the grudge, as in Jepsen: for each node, the nodes whose packets it drops. Isolating n1 among n1, n2 and n3 gives
+ * `{ n1: [n2, n3], n2: [n1], n3: [n1] }`. The plan's targets must already be resolved.
+ * @param members used to expand role and service names in the plan
  */
 export const grudgeOf = (
   plan: PartitionPlan,
@@ -260,14 +262,14 @@ export const grudgeOf = (
   }
 }
 
-/** The targets of a plan that names nodes. */
+/** The node names in a resolved plan's `targets`, if it has any. */
 const namesIn = (plan: PartitionPlan): readonly string[] =>
   'targets' in plan ? (plan.targets as readonly string[]) : []
 
 const drops = (receivers: readonly string[], senders: readonly string[]): Grudge =>
   senders.length === 0 ? {} : Object.fromEntries(receivers.map((name) => [name, senders]))
 
-/** The sides may overlap, as `worker-1` and `worker` do: no node is cut from itself. */
+/** Cuts two sides apart. They may overlap, as `worker-1` and `worker` do, but a node is never cut off from itself. */
 const separate = (
   receivers: readonly string[],
   senders: readonly string[],
@@ -282,7 +284,11 @@ const separate = (
   return grudge
 }
 
-/** Each node sees as many neighbours on both sides as a majority needs. */
+/**
+ * Computes the grudge of Jepsen's majorities ring. Each node sees just enough neighbours on both sides to form a majority
+ * with them, and drops packets from the rest. With five nodes, n1 sees n5 and n2, and n2 sees n1 and n3: both see a
+ * majority, but not the same one. Takes O(n²) time for n nodes.
+ */
 const ring = (order: readonly string[]): Grudge => {
   const { length } = order
   const reach = Math.ceil(Math.floor(length / 2) / 2)
@@ -298,7 +304,7 @@ const ring = (order: readonly string[]): Grudge => {
   )
 }
 
-/** Evidence that a probe is dropped on every link that is cut, and passes on every other one. */
+/** Checks that a probe packet is dropped on every cut link and delivered on every other link. */
 const checkCuts = async (cluster: ClusterWith<'network'>, grudge: Grudge): Promise<Evidence> => {
   const probes = (await cluster.network.probe()).map((probe) => {
     const isCut = grudge[probe.to]?.includes(probe.from) ?? false
@@ -315,7 +321,7 @@ const checkCuts = async (cluster: ClusterWith<'network'>, grudge: Grudge): Promi
   }
 }
 
-/** Evidence that echo requests over held links wait, while those over other links are answered. */
+/** Checks that echo requests get no reply over held links, and do get one over all other links. */
 const checkHeld = async (
   cluster: ClusterWith<'traffic'>,
   held: readonly Link[],

@@ -29,14 +29,14 @@ const pattern = z
     if (problem !== undefined) context.addIssue(problem)
   })
 
-/** CPU time is read twice, this far apart: longer than an idle server sleeps between ticks. */
+/** The time between two readings of CPU time. It is longer than an idle server sleeps between ticks. */
 const WATCH_MS = 150
 
 export default defineNodeFault({
   summary: 'pauses processes, then resumes them',
   schema: z.strictObject({
     targets,
-    /** A regular expression for the command lines of the processes to stop. Absent: the whole node. */
+    /** A regular expression for the command lines of the processes to stop. By default, the whole node is paused. */
     process: pattern.exactOptional(),
   }),
   needs: ['processes'],
@@ -48,7 +48,7 @@ export default defineNodeFault({
   plan: (topology, random, nth) => ({
     targets: planTargets(topology, random, nth, 'minority'),
   }),
-  /** @returns the process ids where single processes were stopped */
+  /** @returns the IDs of the stopped processes if the plan has `process` */
   async inject(cluster, nodes, { process }): Promise<{ readonly pids?: readonly number[] }> {
     const all = nodeNames(cluster)
     if (process === undefined) {
@@ -69,7 +69,7 @@ export default defineNodeFault({
       throw new Error(`no process of ${nodes.join(', ')} matches ${JSON.stringify(process)}`)
     const pids = found.map(({ pid }) => pid)
     await cluster.processes.signal(pids, 'SIGSTOP')
-    // Afterwards, so that a process that an earlier episode stopped does not run in between.
+    // Resume last, so that a process that both episodes stop does not run in between.
     await cluster.processes.resume(all)
     await continueProcesses(cluster, pids)
     return { pids }
@@ -85,7 +85,7 @@ export default defineNodeFault({
   async healed(cluster, { targets }) {
     const states = await readStates(cluster, targets)
     const running = states.filter(({ state }) => state === 'running').length
-    // A node that was paused during its start finds earlier damage only now.
+    // A node that was paused during startup may only now find earlier file damage and exit.
     const damaged = running < targets.length ? await findDamaged(cluster) : []
     const able = targets.filter(
       (name, nth) => states[nth]!.state !== 'gone' || !damaged.includes(name),
@@ -96,7 +96,7 @@ export default defineNodeFault({
   },
 })
 
-/** Resumes all processes that were stopped by a signal, except some. */
+/** Sends SIGCONT to all stopped processes other than those in `except`. */
 const continueProcesses = async (
   cluster: ClusterWith<'processes'>,
   except: readonly number[] = [],

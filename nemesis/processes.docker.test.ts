@@ -1,6 +1,6 @@
 /**
- * What each fault of processes, resources and membership does to a real etcd, and that its healing undoes
- * it: one cluster of three members and a spare node for all of them.
+ * Tests each process, resource and membership fault and its healing on a real etcd. All tests share one cluster of three
+ * members and a spare node.
  */
 import { Agent, get } from 'node:http'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -42,7 +42,7 @@ afterAll(() => cluster?.down())
 const addressOf = (name: string) => cluster.nodes.find((node) => node.name === name)!.address
 const b64 = (text: string) => Buffer.from(text).toString('base64')
 
-/** Whether a member answers a linearizable write, on a new connection, in this time. */
+/** Whether a member acknowledges a write on a new connection within `withinMs`. */
 const writes = async (name: string, withinMs = 1000): Promise<boolean> => {
   const url = `http://${addressOf(name)}:2379/v3/kv/put`
   const body = JSON.stringify({ key: b64('k'), value: b64('v') })
@@ -59,7 +59,7 @@ const writes = async (name: string, withinMs = 1000): Promise<boolean> => {
   )
 }
 
-/** How many of so many connections that are kept open at the same time get an answer. */
+/** Opens `count` concurrent keep-alive connections, and returns how many get a response. */
 const connections = async (name: string, count: number): Promise<number> => {
   const agents = Array.from({ length: count }, () => new Agent({ keepAlive: true }))
   const answers = agents.map(
@@ -81,7 +81,7 @@ const connections = async (name: string, count: number): Promise<number> => {
   return answered
 }
 
-/** Injects, waits for evidence, looks at the effect, heals, waits for evidence, and for the cluster. */
+/** Injects a fault, waits for its evidence, runs `effect`, heals, and waits until the cluster is ready again. */
 const episode = async <P extends Json, D extends Json>(
   name: string,
   fault: Fault<P, D>,
@@ -90,7 +90,7 @@ const episode = async <P extends Json, D extends Json>(
 ): Promise<void> => {
   expect(fault.schema.safeParse(plan).success).toBe(true)
   const begun = performance.now()
-  // As the injector does: what an injection draws from is its own.
+  // Pass a copy of the cluster, as the injector does for each injection.
   const injection = await fault.inject({ ...cluster }, plan)
   const installed = performance.now()
   await expect.poll(() => fault.observe(cluster, injection), patience).toMatchObject({ held: true })
@@ -115,24 +115,24 @@ const patience = { timeout: 30_000, interval: 50 }
 const serves = (name: string) => expect.poll(() => writes(name), patience).toBe(true)
 
 describe('processes of etcd', () => {
-  it('stop by themselves when asked', () =>
+  it('exit gracefully on SIGTERM', () =>
     episode('stop', stop, { targets: ['n1'], graceMs: 10_000 }, async (_, done) => {
       expect(done.endings.map(({ by }) => by)).toEqual(['itself'])
       expect(await writes('n1', 300)).toBe(false)
       await serves('n2')
     }))
 
-  it('are stopped one by one by their command line', () =>
+  it('can be paused individually, selected by command line', () =>
     episode('SIGSTOP', pause, { targets: ['n1'], process: '^etcd --name=n1' }, async () => {
       expect(await writes('n1', 300)).toBe(false)
     }))
 
-  it('are not stopped where none matches, and that is said', async () => {
+  it('cannot be paused with a pattern that matches none of them', async () => {
     const plan = { targets: ['n1'], process: 'no such thing' }
     await expect(pause.inject(cluster, plan)).rejects.toThrow('no process of n1 matches')
   })
 
-  it('restart one after the other while the system serves', () =>
+  it('serve requests again after each step of a rolling restart', () =>
     episode('restart', restart, { targets: 'all', order: 'rolling', by: 'stop' }, async (_, done) =>
       expect(done.served).toEqual([true, true, true]),
     ))
@@ -149,7 +149,7 @@ describe('processes of etcd', () => {
       await serves('n1')
     }))
 
-  it('come back without their data, as new members', async () => {
+  it('rejoin as new members after a wipe', async () => {
     const before = await cluster.membership!.view()
     await episode('wipe', wipe, { targets: ['n3'] }, async () => {
       await serves('n1')
@@ -162,8 +162,8 @@ describe('processes of etcd', () => {
   })
 })
 
-describe('resources of etcd', () => {
-  it('are short of processor time', () =>
+describe('etcd under resource limits', () => {
+  it('is throttled by a CPU limit below its usage', () =>
     episode('cpu', cpu, { targets: ['n1', 'n2', 'n3'], share: 0.5 }, async (_, { limits }) => {
       const before = (await cluster.resources!.cpu('n1'))!
       expect(before.limitCores).toBeCloseTo(limits[0]!, 4)
@@ -173,13 +173,13 @@ describe('resources of etcd', () => {
       await expect.poll(throttled, patience).toBeGreaterThan(before.throttled)
     }))
 
-  it('have more processor time than they want, and that is no fault', async () => {
+  it('gives no evidence of a fault when the CPU limit is above its usage', async () => {
     const injection = await cpu.inject(cluster, { targets: ['n1'], cores: 2 })
     expect(await cpu.observe(cluster, injection)).toMatchObject({ held: false })
     await cpu.heal(cluster)
   })
 
-  it('are short of memory: what the kernel kept of their files is dropped', async () => {
+  it('loses its page cache under memory pressure', async () => {
     const fill = 'dd if=/dev/zero of=/data/ballast bs=1M count=64 conv=fsync 2>/dev/null'
     await cluster.exec('n2', ['sh', '-c', fill])
     const { used, needed } = (await cluster.resources!.memory('n2'))!
@@ -192,15 +192,15 @@ describe('resources of etcd', () => {
     await cluster.exec('n2', ['rm', '/data/ballast'])
   })
 
-  it('are out of memory: the kernel kills a member', () =>
+  it('loses a member to the OOM killer, and keeps serving', () =>
     episode('memory oom', memory, { kind: 'oom', targets: ['n2'] }, async () => {
       expect((await cluster.processes!.state('n2')).state).toBe('gone')
       await serves('n1')
     }))
 
-  it('are short of open files: no connection is taken any more', () =>
+  it('stops accepting connections when it runs out of file descriptors', () =>
     episode('fds', fds, { targets: ['n1'], spare: 3 }, async () => {
-      // Earlier connections that it has closed since have left some room.
+      // Some connections succeed, because etcd has closed earlier ones since the limit was set.
       expect(await connections('n1', 200)).toBeLessThan(150)
       await expect.poll(() => connections('n2', 200), patience).toBe(200)
     }))
@@ -223,7 +223,7 @@ describe('members of etcd', () => {
   it('are replaced by new ones', () =>
     episode('replace', replace, { targets: ['n2'] }, () => serves('n2')))
 
-  it('become more', () =>
+  it('can be joined by a spare node', () =>
     episode('grow', grow, { count: 1 }, async (targets) => {
       expect(targets).toEqual(['n4'])
       const keys = await cluster.exec('n4', ['ls', '/data/etcd/member'])

@@ -1,6 +1,6 @@
 /**
- * Makes some packets wait, so that later ones overtake them. TCP restores the order, at a cost; protocols over UDP see the
- * packets as they come.
+ * Delays some packets, so that later ones overtake them. TCP restores the order at some cost in latency; UDP protocols see
+ * the packets out of order.
  */
 import { z } from 'zod'
 import { defineLinkFault, links, planLinks } from './shared/links.ts'
@@ -17,7 +17,7 @@ export default defineLinkFault({
   schema: z.strictObject({
     links,
     percent: z.number().min(1).max(99),
-    /** How long those packets wait. */
+    /** How long the selected packets are delayed. */
     gapMs: z.number().min(10).max(10_000),
   }),
   evidence: 'replies to echo requests overtake each other on the affected links only',
@@ -29,7 +29,7 @@ export default defineLinkFault({
   async check(cluster, { percent, gapMs }, shaped) {
     const options = { count: 150, gapMs: 3, waitMs: 2 * gapMs + 500 }
     const { within, others } = await compareRoundTrips(cluster, shaped, options)
-    // Two processes measure the wait, so it may seem a little shorter.
+    // Two different processes time the delay, so it may appear slightly shorter.
     const countLate = (trips: readonly RoundTrip[]): number =>
       trips.flatMap(({ replies }) => replies.filter(({ ms }) => ms >= 0.9 * gapMs)).length
     const overtaken = within.reduce((sum, trip) => sum + onlyOvertaken(trip).replies.length, 0)
@@ -41,7 +41,7 @@ export default defineLinkFault({
       const expected = percentOverWays(percent, trip.ways)
       const late = countLate([trip])
       const latePercent = (100 * late) / length
-      // Delays by the machine itself come on top.
+      // A busy host adds delays of its own, so allow up to 10 percentage points more.
       return (
         isLikely(late, length, expected) || (latePercent > expected && latePercent < expected + 10)
       )
@@ -58,7 +58,7 @@ export default defineLinkFault({
   },
 })
 
-/** Answers that came after the answer to a later request. */
+/** Keeps only the replies that arrived after the reply to a later request. */
 const onlyOvertaken = (trip: RoundTrip): RoundTrip => {
   let latest = -1
   const replies = trip.replies.filter(({ sequence }) => {

@@ -1,7 +1,7 @@
 /**
- * Replaces nodes, one after the other: removes them from the tested system, deletes their data and adds them again under the
- * same address, as operators do with a broken machine. The system must not take the new member for the old one, whose votes
- * and data are gone.
+ * Replaces nodes, one at a time: removes each from the cluster, deletes its data and adds it again under the same address,
+ * as operators do with a broken machine. The system must not mistake the new member for the old one, whose votes and data
+ * are gone.
  */
 import { z } from 'zod'
 import { targets } from '../harness/index.ts'
@@ -12,7 +12,7 @@ export default defineNodeFault({
   summary: 'replaces nodes with new, empty ones',
   schema: z.strictObject({
     targets,
-    /** Also where no majority of the rest would be left meanwhile. */
+    /** Replace nodes even if the remaining members would not be a majority in the meantime. */
     force: z.literal(true).exactOptional(),
   }),
   refuses: ({ force }, { members, hasMembership }) => {
@@ -25,7 +25,7 @@ export default defineNodeFault({
   acts: 'node',
   evidence: 'every node that answers lists the node under a new member ID',
   plan: planRemoval,
-  /** @returns what the system called the nodes before */
+  /** @returns the member IDs that the nodes had before */
   async inject(cluster, targets, { force }) {
     const before: string[] = []
     await removeMembers(cluster, targets, force, async (name, { identities }) => {

@@ -1,6 +1,6 @@
 /**
- * Ends the open TCP connections over some links with a reset on both sides, like a firewall that forgets them. New ones are
- * possible at once, so this finds requests whose outcome the client cannot know, and systems that do not reconnect.
+ * Resets the open TCP connections over some links at both ends, like a firewall that loses its state. New connections work
+ * at once. This produces requests with an unknown outcome, and finds systems that fail to reconnect.
  */
 import { z } from 'zod'
 import type { Link } from '../harness/index.ts'
@@ -21,7 +21,7 @@ export default defineFault<{ readonly links: Links }, { [K in keyof Done]: Done[
   evidence: 'the kernel no longer lists the connections',
   plan: (topology, random, nth) => {
     const found = planLinks(topology, random, nth)
-    // A connection has both directions, and between one pair of nodes there may be none.
+    // A reset always affects both directions, and a single pair of nodes may have no open connection.
     return { links: 'of' in found ? { of: found.of, with: found.with ?? 'nodes' } : { of: 'all' } }
   },
   async inject(cluster, plan) {
@@ -36,7 +36,7 @@ export default defineFault<{ readonly links: Links }, { [K in keyof Done]: Done[
       summary: `${cut.length - left} of ${cut.length} connections reset; ${open.length - left} new ones`,
     }
   },
-  // New connections were possible all the time.
+  // There is nothing to heal: new connections were never blocked.
   heal: async () => {},
   async healed(cluster, { done }) {
     const { length } = await cluster.traffic.connections(done.shaped)

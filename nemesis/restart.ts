@@ -1,6 +1,7 @@
 /**
- * Restarts nodes under load. `rolling` restarts one after the other and waits each time until the system serves again, as
- * an update does: vendors do not count that as a failure, so whatever breaks is a defect. `together` restarts all at once.
+ * Restarts nodes under load. `rolling` restarts one node at a time and waits after each until the system serves requests
+ * again, as in a rolling update. Vendors treat that as normal operation, so any violation is a bug. `together` restarts all
+ * targets at once.
  */
 import { z } from 'zod'
 import { type Cluster, planTargets, targets } from '../harness/index.ts'
@@ -29,7 +30,7 @@ export default defineNodeFault({
   evidence: 'every node runs as a new process',
   plan: (topology, random, nth) => {
     const by = random.pick(['stop', 'kill'] as const)
-    // A rolling restart of all nodes comes first: operators do it most.
+    // The first episode is a rolling restart of all nodes, the most common case in production.
     if (nth === 0) return { targets: 'all', order: 'rolling', by: 'stop' } as const
     const order = random.pick(['rolling', 'together'] as const)
     return { targets: planTargets(topology, random, nth, 'all'), order, by }
@@ -56,7 +57,10 @@ export default defineNodeFault({
   healed: checkRunning,
 })
 
-/** Whether the system served in time; null where that cannot be asked. Another fault may prevent it, which is no error. */
+/**
+ * Whether the system became ready in time, or null if it has no readiness check. A timeout is no error: another fault may
+ * cause it.
+ */
 const awaitService = async (cluster: Cluster): Promise<boolean | null> => {
   if (cluster.awaitReady === undefined) return null
   return cluster.awaitReady(SERVE_MS, new AbortController().signal).then(

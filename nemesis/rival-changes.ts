@@ -1,8 +1,9 @@
 /**
- * Two operators change the membership at the same time without knowing of each other: some nodes are asked to remove one
- * node, others to remove another, again and again until they accept. Each change is legal by itself. But leaders of different
- * terms must not carry out changes that the other does not know, because then two majorities may have no node in common.
- * Nobody waits until a change is carried out, and removed nodes keep running, as they do until an operator stops them.
+ * Requests conflicting membership changes concurrently, like two operators who are unaware of each other. Some nodes are
+ * asked to remove one member and others to remove a different one, with retries until they accept. Each change is legal on
+ * its own. But if leaders of different terms each apply a change that the other has not seen, their majorities may not
+ * overlap. The fault does not wait for a change to commit, and removed nodes keep running, as they would until an operator
+ * stops them.
  */
 import { setMaxListeners } from 'node:events'
 import { z } from 'zod'
@@ -15,14 +16,14 @@ const schema = z.strictObject({
     .array(z.strictObject({ via: z.array(z.string()).min(1).readonly(), remove: z.string() }))
     .min(1)
     .readonly(),
-  /** From one request to a node to the next. */
+  /** The retry interval for each node. */
   periodMs: z.number().int().min(10).max(60_000),
 })
 
-/** Ends the requests under way in a cluster, by its membership. */
+/** Stops a cluster's retry loops. Keyed by `cluster.membership`. */
 const stopRequests = new WeakMap<Membership, () => Promise<unknown>>()
 
-/** How often healing restores the membership, and how long a change that was requested last may still take. */
+/** Healing restores the membership up to `RESTORES` times, and waits `SETTLE_MS` after each for changes still in flight. */
 const RESTORES = 100
 const SETTLE_MS = 300
 
@@ -49,7 +50,7 @@ export default defineFault<
     const names = random.shuffle(members.map(({ name }) => name))
     const half = Math.ceil(names.length / 2)
     const [left, right] = [names.slice(0, half), names.slice(half)]
-    // Either each leader is asked for one change, or the same leader for both.
+    // Either the leader of each half gets one change, or the same leader gets both.
     const areAllAsked = random.int(0, 1) === 1
     return {
       changes: [
@@ -62,7 +63,7 @@ export default defineFault<
   async inject(cluster, { changes, periodMs }) {
     await stopRequests.get(cluster.membership)?.()
     const stop = new AbortController()
-    // Each node of `via` listens to it.
+    // Every node in `via` adds a listener to this signal.
     setMaxListeners(0, stop.signal)
     const ended = Promise.all(
       changes.flatMap(({ via, remove }) =>
@@ -98,7 +99,7 @@ export default defineFault<
   healed: membershipRestored.healed,
 })
 
-/** Asks a node to remove another one until it accepts. */
+/** Asks `node` to remove the member `remove`, and retries until it accepts. */
 const requestRemoval = async (
   cluster: ClusterWith<'membership'>,
   node: string,

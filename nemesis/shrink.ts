@@ -1,7 +1,7 @@
 /**
- * Removes nodes from the tested system while it serves, one after the other, by the system's own procedure. That changes
- * the quorum, by rules that are the least tested part of consensus protocols. A removal whose answer is lost is looked up until it is
- * decided. Healing adds the nodes again, without their data.
+ * Removes nodes from the running system one at a time, using its own reconfiguration procedure. This changes the quorum, and
+ * reconfiguration is the least tested part of consensus protocols. If the reply to a removal is lost, schism polls the
+ * member list until the outcome is known. Healing adds the nodes back without their data.
  */
 import { z } from 'zod'
 import { maxTargetCount, targets } from '../harness/index.ts'
@@ -12,7 +12,7 @@ export default defineNodeFault({
   summary: 'removes nodes from the running cluster, then adds them again',
   schema: z.strictObject({
     targets,
-    /** Also where no majority of the rest would be left. */
+    /** Remove nodes even if the remaining members would not be a majority. */
     force: z.literal(true).exactOptional(),
   }),
   refuses: ({ targets, force }, { members, hasMembership }) => {

@@ -13,9 +13,9 @@ export default defineLinkFault({
   schema: z
     .strictObject({
       links,
-      /** In each direction. */
+      /** The delay in each direction. */
       ms: z.number().min(5).max(60_000),
-      /** Half the width (uniform) or the standard deviation. */
+      /** Half the range for the uniform distribution; otherwise the standard deviation. */
       jitterMs: z.number().min(0),
       distribution: z.enum(['uniform', 'normal', 'pareto']),
     })
@@ -40,7 +40,7 @@ export default defineLinkFault({
       gapMs: 5,
       waitMs,
     })
-    // The machine may add to a delay but never shortens it; the median of a few packets varies with the jitter.
+    // A busy host can lengthen a delay but never shorten it. The median of a few packets also varies with the jitter.
     const least = 0.9 * ms - 0.5 * jitterMs - 1
     const isAsPlanned = (trip: RoundTrip): boolean => {
       const median = medianMs(trip)

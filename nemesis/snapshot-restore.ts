@@ -1,9 +1,8 @@
 /**
- * Restores the data folders of some nodes to what they were some time ago, like a virtual machine that is rolled back to a
- * snapshot. The node forgets what it acknowledged meanwhile, and a replicated system that relied on its memory (a vote, a
- * log entry) may break its promise, so more than a minority needs `force`. The snapshot is taken while the node is frozen:
- * it equals what a kill at that moment would have left. Healing starts the node, and repairs it where it refuses its old
- * data (`shared/damage.ts`).
+ * Rolls the data folders of some nodes back to an earlier state, like restoring a virtual machine from a snapshot. The node
+ * forgets votes and log entries that it has acknowledged since. That can break even a correct system, so hitting more than a
+ * minority requires `force`. The snapshot is taken while the node is frozen, so it is crash-consistent. Healing restarts the
+ * node, and repairs it if it rejects its old data (see `shared/damage.ts`).
  */
 import { z } from 'zod'
 import { targets } from '../harness/index.ts'
@@ -20,9 +19,9 @@ export default defineNodeFault({
   summary: 'restores the data of nodes from an older snapshot',
   schema: z.strictObject({
     targets,
-    /** How far the data goes back, ms: the injection takes that long. */
+    /** The age of the snapshot when it is restored. The injection takes this long. */
     ageMs: z.int().min(0).max(600_000),
-    /** More than a minority may be hit. */
+    /** Allow rolling back more than a minority of the nodes. */
     force: z.literal(true).exactOptional(),
   }),
   refuses: refuseDamage,
@@ -47,7 +46,7 @@ export default defineNodeFault({
     await processes.kill(nodes)
     const restored = await Promise.all(
       nodes.map(async (node) => {
-        // Files that differ from the snapshot, before and after it is restored.
+        // Count the files that differ from the snapshot, before and after restoring it.
         const changed = await disks.changes(node)
         await disks.restore(node)
         return { node, changed, different: await disks.changes(node) }

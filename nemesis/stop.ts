@@ -1,7 +1,7 @@
 /**
- * Asks the main process of some nodes to end (SIGTERM, or the signal that the system expects), as every orderly shutdown
- * and rolling update does. The system then runs code that a kill never reaches: it hands over leadership, flushes, leaves
- * its group. A node that still runs after the grace period is killed, as container engines do.
+ * Shuts some nodes down gracefully with SIGTERM, or the signal that the system expects. This runs code that a kill never
+ * reaches, such as handing over leadership, flushing and leaving the group. As in container engines, a node that is still
+ * running after the grace period is killed.
  */
 import { z } from 'zod'
 import { planTargets, targets } from '../harness/index.ts'
@@ -17,7 +17,7 @@ export default defineNodeFault({
   summary: 'stops processes gracefully (SIGTERM) and restarts them',
   schema: z.strictObject({
     targets,
-    /** How long a node may take to end by itself. */
+    /** How long a node has to exit before it is killed. */
     graceMs: z.number().int().min(0).max(60_000),
   }),
   needs: ['processes'],
@@ -25,7 +25,7 @@ export default defineNodeFault({
   evidence: 'the process is gone; after healing, a new one runs',
   plan: (topology, random, nth) => ({
     targets: planTargets(topology, random, nth, 'all'),
-    // What container engines wait by default.
+    // The default grace period of container engines.
     graceMs: 10_000,
   }),
   async inject(cluster, nodes, { graceMs }) {

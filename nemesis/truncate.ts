@@ -16,9 +16,9 @@ export default defineDamageFault({
   summary: 'truncates data files',
   schema: z.strictObject({
     ...damageFields,
-    /** Files, in each node; fewer where fewer match. */
+    /** The number of files to truncate on each node, if that many match. */
     files: z.int().min(1).max(1000),
-    /** Bytes that a file may lose at most. */
+    /** The maximum number of bytes to cut from a file. */
     bytes: z.int().min(1).max(65_536),
   }),
   evidence: 'every file has the planned length',

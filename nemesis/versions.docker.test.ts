@@ -1,4 +1,4 @@
-/** What upgrades do to real containers: another image takes a node's place, and its data, address and log stay. */
+/** Tests upgrades on real containers: a node gets a new image, and keeps its data, address and log. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -41,11 +41,11 @@ describe('a wipe', () => {
     ['sentinel', topology(3, 3), true],
     ['one', topology(1), true],
     ['primary', topology(2), true],
-  ])('of %j is judged by the minority of each role', (targets, of, refused) => {
+  ])('of %j is allowed only if it hits a minority of each role', (targets, of, refused) => {
     expect(isRefused(targets, of)).toBe(refused)
   })
 
-  it('says how many it would hit and how many may be lost; `force` lets it', () => {
+  it('that is rejected reports the count and the limit, and `force` overrides it', () => {
     expect(wipe.refuses!({ targets: 'all' }, topology(3))).toBe(
       'would delete the data of 3 of 3 nodes (server), but a majority needs its data ' +
         '(at most 1 may lose it): choose fewer, or set "force": true',
@@ -59,7 +59,7 @@ describe('a wipe', () => {
     expect(wipe.refuses!({ targets: 'one', force: true }, of)).toBeUndefined()
   })
 
-  it('from the seed is one that may be', () => {
+  it('is never rejected if its plan was generated', () => {
     for (const of of [topology(3), topology(5), topology(2, 3), topology(3, 1)])
       for (let nth = 0; nth < 30; nth++) {
         const { hasPrimaries } = of
@@ -81,7 +81,7 @@ describe('the first wipe', () => {
 })
 
 describe('at the moment of a wipe, a majority keeps its data', () => {
-  /** Three nodes; `voters` know that they are members. */
+  /** A three-node cluster in which only `voters` report a member list. */
   const cluster = (voters?: readonly string[]) => {
     const wiped: string[] = []
     const views = Object.fromEntries((voters ?? []).map((name) => [name, {}]))
@@ -106,14 +106,14 @@ describe('at the moment of a wipe, a majority keeps its data', () => {
     return { wiped, cluster: { ...testCluster(3), ...parts } as unknown as Cluster }
   }
 
-  it('when an old leader and a new one both say that they lead', async () => {
+  it('when both an old and a new leader claim to lead', async () => {
     const { wiped, cluster: two } = cluster()
     expect(await wipe.inject(two, { targets: 'primary' })).toMatchObject({ targets: ['n1'] })
     expect(wiped).toEqual(['n1'])
   })
 
-  // Found by a hunt: three homes of an object lost their disks before the first had it again.
-  it('when a node that was wiped before runs, and the system is not ready', async () => {
+  // Found by a hunt: all three replicas of an object lost their disks before the first one was restored.
+  it('when a previously wiped node is running but the system is not ready', async () => {
     const { wiped, cluster: one } = cluster()
     let isReady = false
     const awaitReady = async () => {
@@ -144,8 +144,8 @@ describe('at the moment of a wipe, a majority keeps its data', () => {
   })
 })
 
-describe('a change of membership', () => {
-  it('that leaves no majority, or nobody, is refused', () => {
+describe('a membership change', () => {
+  it('is rejected if it leaves no majority or no nodes', () => {
     expect(shrink.refuses!({ targets: ['r1'] }, topology(3))).toBeUndefined()
     expect(shrink.refuses!({ targets: ['r1', 'r2'] }, topology(3))).toContain('leave 1 of 3')
     expect(shrink.refuses!({ targets: ['r1', 'r2'], force: true }, topology(3))).toBeUndefined()
@@ -156,7 +156,7 @@ describe('a change of membership', () => {
     )
   })
 
-  it('is refused for a system that has none', () => {
+  it('is rejected if the system does not support it', () => {
     const { hasMembership: _, ...without } = topology(3)
     expect(shrink.refuses!({ targets: ['r1'] }, without)).toContain('cannot remove nodes')
     expect(grow.refuses!({ count: 1 }, without)).toContain('cannot add nodes')

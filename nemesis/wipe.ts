@@ -1,10 +1,10 @@
 /**
- * Kills some nodes and deletes their data folders, as a broken disk does: each comes back empty, and the others have to
- * restore it. Where the system has a membership, the node is removed and added again, as vendors tell operators to do:
- * an empty node under its old name might vote twice.
+ * Kills some nodes and deletes their data folders, like a disk failure. Each node restarts empty, and the others have to
+ * restore its data. If the system tracks membership, the node is removed and added again, as vendors recommend: an empty
+ * node with its old identity could vote twice.
  *
- * No system promises to survive this on more than a minority of the nodes with the same role, so a plan that may hit more
- * needs `force`.
+ * No system promises to survive this on more than a minority of the nodes of one role, so a plan that could hit more
+ * requires `force`.
  */
 import { z } from 'zod'
 import {
@@ -27,7 +27,7 @@ export default defineNodeFault({
   summary: 'kills nodes and deletes their data',
   schema: z.strictObject({
     targets,
-    /** Also where the system's promise does not allow it. */
+    /** Wipe the nodes even if the system does not promise to survive it. */
     force: z.literal(true).exactOptional(),
   }),
   refuses: ({ targets, force }, topology) => {
@@ -54,7 +54,7 @@ export default defineNodeFault({
   async inject(cluster, targets, { force }) {
     const { membership, processes } = cluster
     const lose = async (): Promise<void> => {
-      // Meanwhile another node may have been removed.
+      // Check again: another node may have been removed in the meantime.
       if (force !== true && (await findSpare(cluster, targets)).length < targets.length)
         throw noMajority(targets)
       await processes.kill(targets)
@@ -79,19 +79,21 @@ export default defineNodeFault({
   healed: checkRunning,
 })
 
-/** How long the fault waits until enough nodes have data; ms. */
+/** How long to wait until enough nodes have their data. */
 const VOTERS_MS = 10_000
 const POLL_MS = 50
 
 /**
- * The targets whose data may be lost at this moment: a majority must keep its data. `primary` may mean an old leader and a
- * new one, and a node that was wiped before may still have nothing. Waits until there is one. @throws Error if there is none
+ * Waits until at least one target can be wiped while a majority keeps its data, and returns the targets that can. The plan
+ * alone cannot guarantee this: `primary` may match both an old and a new leader, and a previously wiped node may still be
+ * empty.
+ * @throws Error on timeout
  */
 const waitForVoters = async (
   cluster: ClusterWith<'processes'>,
   wanted: readonly string[],
 ): Promise<readonly string[]> => {
-  // In containers, each look takes time too.
+  // In containers each poll is slow, so limit the elapsed time as well.
   const deadline = cluster.uptimeMs() + 2 * VOTERS_MS
   for (
     let waitedMs = 0;
@@ -108,7 +110,7 @@ const waitForVoters = async (
 const noMajority = (without: readonly string[]): Error =>
   new Error(`no majority would keep its data without ${without.join(', ')}`)
 
-/** Those of the nodes that can all lose their data now. */
+/** Greedily picks nodes from `wanted` that can all be wiped now without losing a majority. */
 const findSpare = async (
   cluster: ClusterWith<'processes'>,
   wanted: readonly string[],
@@ -124,12 +126,12 @@ const findSpare = async (
   return targets
 }
 
-/** By cluster, the nodes that lost their data, until the system is ready again. Not used with a membership. */
+/** For each cluster, the nodes wiped since the system was last ready. Only consulted if the system has no membership. */
 const restoring = new WeakMap<NonNullable<Cluster['processes']>, Set<string>>()
-/** How long the system may take to say whether it is ready, ms. */
+/** The timeout of the readiness check. */
 const READY_MS = 200
 
-/** Nodes that cannot vote: they do not know yet that they are members, or, without a membership, may lack their data. */
+/** The nodes that cannot vote: they have not rejoined yet or, if the system has no membership, may still lack their data. */
 const findLost = async (cluster: ClusterWith<'processes'>): Promise<readonly string[]> => {
   const { nodes, membership, processes } = cluster
   const names = nodes.map(({ name }) => name)
@@ -152,7 +154,7 @@ const findLost = async (cluster: ClusterWith<'processes'>): Promise<readonly str
   return names.filter((name, nth) => lacking.has(name) || empty[nth])
 }
 
-/** Why the data of these nodes must not be lost: for some role they may be more than a minority. */
+/** Returns an error message if the targets could exceed a minority of some role, or the system's `spareDisks`. */
 const refuseMajority = (
   wanted: Targets,
   { members, spareDisks = Infinity }: Pick<Topology, 'members' | 'spareDisks'>,

@@ -1,6 +1,6 @@
 /**
- * Transfers between accounts while others read all balances: money is moved, never made or lost, so every read shows the same
- * total (Jepsen's `bank`). Transfers are what applications do, and read skew or a lost update shows as a sum that is wrong.
+ * Jepsen's `bank` workload: clients transfer money between accounts and read all balances. Transfers preserve the total, so
+ * every read must show the same sum. Read skew and lost updates show up as a wrong total.
  */
 
 import { bankWith } from '../checkers/data-types/bank/index.ts'

@@ -1,8 +1,9 @@
 /**
- * Broadcast: messages are broadcast at every node, each with a new number, and reads tell what a node has delivered, in its order.
- * Each channel, the key, makes one promise, from best-effort to total order, and is judged by that alone. When faults are healed and
- * nodes have had time, every thread reads everything twice, with a pause between: what one node shows the first time all
- * others must show the second time. Maelstrom's workload of the same name judges sets; here it is sequences.
+ * Clients broadcast uniquely numbered messages at every node, and read the sequence that a node has delivered. Each key is a
+ * channel with one guarantee, from best-effort to total order, and is checked against that guarantee only. After healing and
+ * a settling period, every thread reads every channel twice, with a pause in between: a message that any node shows in the
+ * first round must be on all nodes in the second. Maelstrom's workload of the same name checks sets; this one checks
+ * sequences.
  */
 
 import {
@@ -23,7 +24,7 @@ import {
 import { type BroadcastCall, type Checker, defineWorkload } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
 
-/** One call of so many is a read. */
+/** One in this many calls is a read. */
 const READS = 12
 
 export default defineWorkload({

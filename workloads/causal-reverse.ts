@@ -1,6 +1,6 @@
 /**
- * Causal reverse (Jepsen's `causal-reverse`): one new key after another is written, each once, and others read the latest ones in one
- * transaction. Who sees a key must see those whose writes were acknowledged before it was asked for.
+ * Jepsen's `causal-reverse` workload: clients write a series of new keys, each once, and read the latest keys in one
+ * transaction. A read that sees a write must also see every write that was acknowledged before that write was invoked.
  */
 
 import { stats } from '../checkers/run/stats.ts'

@@ -1,4 +1,4 @@
-/** Commands in the system's own language, in a fixed order, from a plan: see docs/schedules.md. */
+/** Runs a fixed sequence of commands from a plan, in the system's own language. See docs/schedules.md. */
 import { commands } from '../checkers/data-types/commands.ts'
 import { done } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'

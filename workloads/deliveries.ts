@@ -1,4 +1,4 @@
-/** Clients commit changes, or roll them back, and compare what is committed with what a consumer has been told. */
+/** Clients commit or roll back changes, and compare the committed changes with the messages that a consumer has received. */
 import { type Deliveries, deliveryWith } from '../checkers/data-types/delivery.ts'
 import { stats } from '../checkers/run/stats.ts'
 import { type DeliveryCall, defineWorkload } from '../harness/index.ts'

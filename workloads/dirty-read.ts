@@ -1,6 +1,7 @@
 /**
- * Rows that every write sets to one new value, all of them in some order, while others read all of them (Jepsen's `dirty-reads` of
- * Galera): does a read show what a failed transaction wrote, or some rows from one transaction and some from another?
+ * Jepsen's `dirty-reads` workload for Galera: each write transaction sets all rows to one new value, and each read
+ * transaction reads all rows. A read must not see a value from an aborted transaction, or values from two different
+ * transactions.
  */
 
 import { stats } from '../checkers/run/stats.ts'

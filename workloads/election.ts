@@ -1,7 +1,7 @@
 /**
- * Elections: clients ask their nodes again and again who leads, and in which term. A term has one leader for
- * ever, so no two answers may name different ones, however old they are; that nodes know of different terms is no
- * mistake. For systems that say who leads: ballots, views and epochs are terms as well.
+ * Clients repeatedly ask their node for the current leader and term. A term has at most one leader, so no two replies may
+ * name different leaders for the same term, however stale they are. Nodes may be in different terms. Ballots, views and
+ * epochs count as terms. The system must be able to report its leader.
  */
 
 import { electionSafety } from '../checkers/data-types/election-safety.ts'

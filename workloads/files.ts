@@ -1,6 +1,7 @@
 /**
- * Files that several clients mutate at once: some by record appends, the others by writes to overlapping regions. Appends may
- * leave duplicates unless the system promises `exactly-once`, and reads may lag unless it promises `linearizable`.
+ * Clients modify files concurrently. Some files get record appends, and the others get writes to overlapping regions.
+ * Appends may leave duplicates unless the system promises `exactly-once`, and reads may lag unless it promises
+ * `linearizable`.
  */
 import { fileContentsWith } from '../checkers/data-types/file-contents.ts'
 import { stats } from '../checkers/run/stats.ts'
@@ -9,7 +10,7 @@ import { defineWorkload, type FileCall } from '../harness/index.ts'
 import { drawPerKey, listReads, threadsPerKey } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'
 
-/** Cells. */
+/** Both sizes are in cells. */
 const LARGEST_RECORD = 4
 const WRITTEN_REGION = 48
 

@@ -1,4 +1,4 @@
-/** Clients ask for new ids, as an auto-incremented primary key gives them. No id may be given twice. */
+/** Clients request new IDs, such as auto-incremented primary keys. No ID may be issued twice. */
 import { uniqueIds } from '../checkers/data-types/unique-ids.ts'
 import { stats } from '../checkers/run/stats.ts'
 import { repeat } from '../harness/generators/index.ts'

@@ -1,4 +1,4 @@
-/** Each client submits a job that counts words, asks for its state a few times, and submits the next one. */
+/** Each client submits a word-count job, polls its state a few times, and submits the next one. */
 import { type JobStatus, jobOutputWith } from '../checkers/data-types/job-output.ts'
 import { stats } from '../checkers/run/stats.ts'
 import { defineWorkload, type JobCall } from '../harness/index.ts'

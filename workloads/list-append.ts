@@ -1,7 +1,7 @@
 /**
- * Transactions that append to lists and read them whole (Kingsbury & Alvaro, "Elle", VLDB 2020). A list shows in which order its
- * elements were appended, so that almost everything that a system may do wrong with isolation can be read off the history.
- * Every element is appended to its list once.
+ * Elle's list-append workload (Kingsbury & Alvaro, "Elle", VLDB 2020): transactions append unique elements to lists and read
+ * whole lists. A read reveals the order of the appends, so the checker can recover the version order and detect almost every
+ * isolation anomaly.
  */
 
 import { stats } from '../checkers/run/stats.ts'

@@ -11,7 +11,7 @@ const defaults = Object.fromEntries(
   Object.entries(lock.options).map(([name, option]) => [name, option.default]),
 )
 
-/** A lock server on the simulated clock; `forgetful` ones grant for half as long as they say. */
+/** Runs the workload against a simulated lock server. A `forgetful` server expires leases after a tenth of their duration. */
 const run = async (options: OptionValues, server: 'sound' | 'forgetful' = 'sound') => {
   const plan = lock.plan({
     random: random(1),
@@ -59,12 +59,12 @@ test('threads take turns, and every one of them gets the lock', async () => {
   expect(new Set(acquired.map(({ process }) => process)).size).toBe(3)
 })
 
-test('a lock that is granted for less than it says has two holders', async () => {
+test('a server that expires leases early is caught with two holders', async () => {
   const { verdict } = await run({}, 'forgetful')
   expect(verdict).toMatchObject({ valid: false, anomalies: [{ type: 'two-holders' }] })
 })
 
-test('a holder that stalls beyond its lease is one of two, unless it looks at the time', async () => {
+test('a stall longer than the lease causes two holders, unless clients obey the lease', async () => {
   const stalls = { 'stall-ms': 3000 }
   const ignored = await run({ ...stalls, lease: 'ignored' })
   expect(ignored.verdict).toMatchObject({ valid: false, anomalies: [{ type: 'two-holders' }] })
@@ -72,7 +72,7 @@ test('a holder that stalls beyond its lease is one of two, unless it looks at th
   expect(obeyed.verdict.valid).toBe(true)
 })
 
-test('several locks are held side by side', async () => {
+test('with two locks, both are acquired and the history is valid', async () => {
   const { verdict, acquired } = await run({ locks: 2 })
   expect(verdict.valid).toBe(true)
   expect(new Set(acquired.map(({ key }) => key)).size).toBe(2)

@@ -1,9 +1,8 @@
 /**
- * Locks with a lease: every thread acquires, works for a while, releases, and tries again a moment later
- * when somebody else holds it. With `stall-ms` some holders stop in the middle, as a long garbage
- * collection or a suspended virtual machine makes them, and go on without having noticed (Kleppmann,
- * "How to do distributed locking", 2016): `lease=ignored` judges what such applications do, `lease=obeyed`
- * those that look at the time before every step.
+ * Locks with a lease: each thread acquires a lock, works for a while and releases it, and retries shortly if the lock is
+ * taken. With `stall-ms`, some holders stall while they hold the lock, as in a long garbage collection or a suspended
+ * virtual machine, and continue without noticing (Kleppmann, "How to do distributed locking", 2016). `lease=ignored` models
+ * such applications; `lease=obeyed` models applications that check the lease before every step.
  */
 
 import { lockSafetyWith } from '../checkers/data-types/lock-safety/index.ts'
@@ -20,12 +19,12 @@ import {
 import { promiseTable } from './shared/promise-table.ts'
 
 /**
- * The part of a lease that a careful client relies on: clocks run at different speeds, and it must stop before
- * the system lets somebody else in.
+ * The fraction of a lease that a careful client relies on. Clocks drift, and the client must stop before the system grants
+ * the lock to another client.
  */
 const RELIABLE = 0.95
 
-/** How soon a thread tries again that did not get the lock, or has given it back; ms. */
+/** How long a thread waits after a failed acquire or a release. */
 const AGAIN_MS = 20
 
 export default defineWorkload({
@@ -103,7 +102,7 @@ export default defineWorkload({
   },
 })
 
-/** A client holds at most one lock, and releases only that one. Clients of systems rely on this. */
+/** Ensures that a client holds at most one lock and releases only that lock. The systems' clients rely on this. */
 const holdOneAtMost = (client: Client<LockCall>): Client<LockCall> => {
   let held: Pick<LockCall, 'key'> | undefined
   return {
@@ -119,7 +118,7 @@ const holdOneAtMost = (client: Client<LockCall>): Client<LockCall> => {
   }
 }
 
-/** Adds how many waiting clients a release wakes, if the clients count that. More than one is the herd effect. */
+/** Adds the number of waiters woken per release to the stats, if the clients report it. More than one indicates a herd effect. */
 const statsWithNotifications: Checker<LockCall> = (history, limits) => {
   const verdict = stats({ needs: ['acquire', 'release'] })(history, limits)
   let [notifications, releases] = [0, 0]
@@ -140,15 +139,15 @@ interface Habits {
   readonly stallEvery: number
 }
 
-/** Where one thread stands; `from` is when it may go on, ns. */
+/** The state of one thread. `from` is the earliest time of its next call, in ns. */
 interface State {
   readonly at: 'free' | 'holding'
   readonly from: number
-  /** How often it has got the lock. */
+  /** How many times the thread has acquired the lock. */
   readonly held: number
 }
 
-/** What one thread does. */
+/** Generates one thread's alternating acquires and releases. */
 const holder = (habits: Habits, state: State): Generator<LockCall> => ({
   step(context) {
     const thread = context.free[0]

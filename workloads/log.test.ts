@@ -7,7 +7,7 @@ import workload from './log.ts'
 
 type Fault = 'none' | 'loses' | 'skips' | 'hangs' | 'forgets'
 
-/** A log in memory, which does something wrong with one of fifty calls. */
+/** An in-memory log with an optional bug. `forgets` ignores every commit; the others affect one call in fifty. */
 class Log {
   private readonly partitions: number[][] = [[], []]
   private readonly positions = new Map<number, Map<number, number>>()
@@ -62,7 +62,7 @@ const judge = async (fault: Fault) => {
   return plan.checkers.log!(history, { exceeded: () => undefined })
 }
 
-test('a correct log is valid, also if calls hang', async () => {
+test('a correct log is valid, even if calls hang', async () => {
   expect(await judge('none')).toMatchObject({ valid: true })
   expect(await judge('hangs')).toMatchObject({ valid: true })
 })

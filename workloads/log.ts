@@ -1,7 +1,7 @@
 /**
- * A log with partitions, such as a topic of Kafka or a stream: every thread sends new messages and polls what others sent, from
- * its own position on, and now and then from an earlier one. When the faults are healed, one more message goes to each
- * partition, and all threads read all partitions from the beginning to that message.
+ * A partitioned log, such as a Kafka topic. Each thread sends unique messages, polls from its own offset, and occasionally
+ * seeks back to an earlier one. After healing, an end marker is sent to each partition, and every thread reads every
+ * partition from the beginning up to that marker.
  */
 
 import { log } from '../checkers/data-types/log/index.ts'
@@ -25,10 +25,10 @@ import { promiseTable } from './shared/promise-table.ts'
 
 const poll: LogCall = { f: 'poll', value: [['poll', null]] }
 
-/** How often a last message is sent until one is acknowledged. */
+/** The maximum number of attempts to send an end marker. */
 const TRIES = 20
 
-/** One call of so many is an assignment to an earlier offset. */
+/** One in this many calls is an `assign` that seeks back to an earlier offset. */
 const CALLS_PER_ASSIGNMENT = 60
 
 export const logOptions = {
@@ -82,7 +82,7 @@ export default defineWorkload({
   },
 })
 
-/** Subscribes, polls until it gets messages, commits them, and begins again, as a consumer that restarts all the time. */
+/** Models a consumer that keeps restarting: subscribes, polls until it gets messages, commits their offsets, and repeats. */
 const consumeInGroup = (subscribe: LogCall, call = subscribe): Generator<LogCall> => ({
   step({ free: [thread], time }) {
     if (thread === undefined) return { kind: 'pending', next: this }
@@ -96,7 +96,7 @@ const consumeInGroup = (subscribe: LogCall, call = subscribe): Generator<LogCall
   },
 })
 
-/** By partition: the offset from which a client polls next. */
+/** The offset that a client polls next, by partition. */
 type Positions = ReadonlyMap<number, number>
 
 interface State {
@@ -150,7 +150,7 @@ const nextCall = (state: State, own: Positions | undefined): readonly [LogCall, 
   ]
 }
 
-/** The partitions from which a poll got messages, and the offsets behind these. */
+/** For each partition that returned messages, the offset after its last message. */
 const endsOf = (polled: readonly LogPoll[]): readonly (readonly [number, number])[] =>
   polled
     .flatMap(([, messages]) => Object.entries(messages ?? {}))
@@ -158,7 +158,7 @@ const endsOf = (polled: readonly LogPoll[]): readonly (readonly [number, number]
       messages.length === 0 ? [] : [[Number(partition), messages.at(-1)![0] + 1] as const],
     )
 
-/** Sends to one partition until a message is acknowledged. These messages are negative. */
+/** Sends end markers to a partition until one is acknowledged. End markers are negative numbers. */
 const sendLast = (partition: number): Generator<LogCall> =>
   untilOk(
     limit(
@@ -172,7 +172,7 @@ const sendLast = (partition: number): Generator<LogCall> =>
 
 interface Reader {
   readonly isAssigned: boolean
-  /** The partitions whose last message it has not seen. */
+  /** The partitions whose end marker the reader has not seen yet. */
   readonly left: readonly number[]
   /** Whether the last poll returned no messages. */
   readonly isIdle: boolean
@@ -184,7 +184,7 @@ const begin = (partitions: readonly number[]): Reader => ({
   isIdle: false,
 })
 
-/** Reads all partitions from the beginning to the last message, and until nothing follows; begins again after an error. */
+/** Reads all partitions from offset 0 until it has seen every end marker and a poll is empty. Starts over after an error. */
 const readAll = (partitions: readonly number[], reader: Reader): Generator<LogCall> => ({
   step(context) {
     if (reader.left.length === 0 && reader.isIdle) return { kind: 'done' }

@@ -1,7 +1,7 @@
 /**
- * Long forks (Jepsen's `long-fork`): every key is written once, groups of keys at about the same time, and others read a whole group in
- * one transaction. Two reads of which each saw a write that the other one missed cannot both be right in a system of
- * snapshot isolation, and are in one of parallel snapshot isolation.
+ * Jepsen's `long-fork` workload: each key is written once, the keys of a group at about the same time, and readers read a
+ * whole group in one transaction. In a long fork, one read sees x but not y, and another sees y but not x. Snapshot
+ * isolation forbids this; parallel snapshot isolation allows it.
  */
 
 import { stats } from '../checkers/run/stats.ts'

@@ -1,6 +1,7 @@
 /**
- * Lists that only grow, one element at a time, while others read all of them in one transaction (after Jepsen's `monotonic` workloads):
- * does a process never see a list shorter than before, and is there one order of all reads in which every list grows?
+ * Based on Jepsen's `monotonic` workloads: clients append to lists one element at a time, and read a group of lists in one
+ * transaction. A process must never see a list shrink, and there must be one order of all reads in which every list only
+ * grows.
  */
 
 import { stats } from '../checkers/run/stats.ts'

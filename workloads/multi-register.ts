@@ -1,7 +1,7 @@
 /**
- * Groups of registers that transactions read and write at once: does everybody see all of a transaction or nothing? Half of
- * the transactions read the whole group, as a report or a backup does; of the others each writes one new value to two
- * registers, and some read a third. A group is judged for strict serializability: one order of all its transactions that real time allows.
+ * Tests the atomicity of transactions on groups of registers. Half of the transactions read the whole group, as a report or
+ * a backup does. The others write one new value to two registers, and some of them also read a third. Each group is checked
+ * separately for strict serializability.
  */
 
 import multiRegister from '../checkers/models/multi-register.ts'

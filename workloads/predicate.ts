@@ -1,7 +1,7 @@
 /**
- * Rows that are not there yet. For every key two transactions each look for any row of it, in two tables, and insert one if there is
- * none (Jepsen's `adya.g2`): both cannot succeed in one serial order. Others look for its rows twice in one transaction,
- * and must find the same ones (Hermitage's predicate anomalies; Berenson et al., SIGMOD 1995, P3).
+ * Tests for phantoms. For each key, two transactions query two tables for a matching row, and insert one if there is none
+ * (Jepsen's `adya.g2`). Under serializability, at most one of them can succeed. A third transaction runs the query twice and
+ * must get the same rows (Hermitage's predicate anomalies; P3 in Berenson et al., SIGMOD 1995).
  */
 
 import { stats } from '../checkers/run/stats.ts'
@@ -10,7 +10,7 @@ import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type PredicateCall } from '../harness/index.ts'
 import { promiseTable } from './shared/promise-table.ts'
 
-/** For each key: a scan among two inserts, so that they are open at the same time. */
+/** The calls for one key: insert, scan, insert. They are issued back to back, so that they overlap. */
 const stepsOf = (key: number, order: string): readonly PredicateCall[] => {
   const insertsFirst = order === 'insert-first' || (order === 'either' && key % 2 === 1)
   const insert = (table: 'a' | 'b', row: number): PredicateCall => {

@@ -5,7 +5,7 @@ import { type Generator, type QueueCall, random } from '../harness/index.ts'
 import { simulate } from '../harness/run/simulate-calls.ts'
 import queue from './queue.ts'
 
-/** The verdict on a queue that loses, repeats or sometimes fails to answer one of so many messages. */
+/** Runs the workload against a queue that loses a message, repeats a message or hangs on one call in fifty. */
 const judge = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', level = 'at-least-once') => {
   const plan = queue.plan({
     random: random(1),
@@ -37,7 +37,7 @@ const judge = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', level = 'at-
   return { verdict, left: elements.length }
 }
 
-test('a queue is emptied in the end, also if calls hang', async () => {
+test('the final phase drains the queue, even if calls hang', async () => {
   for (const fault of ['none', 'hangs'] as const) {
     const { verdict, left } = await judge(fault)
     expect(verdict).toMatchObject({ valid: true })
@@ -49,7 +49,7 @@ test('a queue that loses messages is a violation', async () => {
   expect((await judge('loses')).verdict).toMatchObject({ anomalies: [{ type: 'lost' }] })
 })
 
-test('a repeated message is a violation only if the queue promises to deliver once', async () => {
+test('a duplicate is allowed under at-least-once, and is a violation under linearizable', async () => {
   expect((await judge('repeats')).verdict.valid).toBe(true)
   expect((await judge('repeats', 'linearizable')).verdict).toMatchObject({
     anomalies: [{ type: 'duplicated' }],

@@ -1,8 +1,7 @@
 /**
- * A queue: every enqueue carries a new element, and other clients dequeue elements at the same rate, so that the queue stays
- * short but seldom empty. When the faults are healed, all threads dequeue until the queue is empty, and wait
- * for late messages if the promise allows them. Then every acknowledged
- * element must have come out.
+ * Clients enqueue unique elements and dequeue at about the same rate, so that the queue stays short but is rarely empty.
+ * After healing, all threads drain the queue, and wait for late messages if the promise allows them. Every acknowledged
+ * element must have been dequeued by then.
  */
 
 import { totalQueueWith } from '../checkers/data-types/total-queue/index.ts'
@@ -75,11 +74,11 @@ interface State {
   readonly backlog: number
   /** The next new element. */
   readonly fresh: number
-  /** Acknowledged elements that have not come out. */
+  /** The estimated queue length: acknowledged enqueues minus successful dequeues. */
   readonly size: number
 }
 
-/** Enqueues and dequeues, more dequeues the longer the queue is. */
+/** Mixes enqueues and dequeues. The longer the queue, the likelier a dequeue, which keeps its length near `backlog`. */
 const exchange = (state: State): Generator<QueueCall> => ({
   step(context) {
     const thread = context.free[0]
@@ -96,7 +95,7 @@ const exchange = (state: State): Generator<QueueCall> => ({
   },
 })
 
-/** A pause after an error, which is often that other clients still have messages, and after an empty answer. */
+/** The pause after an empty dequeue or an error. An error often means that other clients still hold messages. */
 const PAUSE_NS = milliseconds(50)
 
 /** How long the final dequeues wait for messages that are late. */
@@ -106,9 +105,9 @@ interface Patience {
 }
 
 /**
- * Dequeues until the queue is empty, and nothing is missing or the settling time is over.
- * @param from not before this time, ns
- * @param end when the settling time is over, ns; absent until the queue is empty for the first time
+ * Dequeues until the queue is empty and either no element is missing or the settling time is over.
+ * @param from the earliest time of the next call, in ns
+ * @param end the end of the settling time, in ns; unset until the queue is first found empty
  */
 const drain = (patience: Patience, from: number, end?: number): Generator<QueueCall> => ({
   step(context) {

@@ -1,4 +1,4 @@
-/** Both ends of the range of every numeric option must give a run that works. */
+/** Every numeric workload option must give a working run at both its minimum and its maximum. */
 
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../harness/catalog.ts'
@@ -27,7 +27,7 @@ test.each(extremes)(
     const request = { system, workload, options, seed: 1, timeLimitS: 2, rate: 50 }
     const { simulated, proofs } = await playRun(planRun({ ...request, cluster: 'sim' }, catalog))
     expect(errorsOf(simulated.verdict)).toEqual([])
-    // Without any staleness, the workload asks for more than the file system promises.
+    // With stale-ms=0, the workload demands more than the file system promises.
     if (workload !== 'files' || name !== 'stale-ms') expect(proofs).toEqual([])
   },
 )

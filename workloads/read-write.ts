@@ -1,7 +1,7 @@
 /**
- * Independent registers without compare-and-set: read and write alone, judged at the promised level. For
- * stores that have no consensus: a register needs none (Attiya, Bar-Noy and Dolev 1995), a compare-and-set does
- * (Herlihy, "Wait-Free Synchronization", 1991). Every written value is unique, so that a read names its write.
+ * Reads and writes on independent registers, checked at the promised level. There is no compare-and-set, so this suits
+ * stores without consensus: a register does not need consensus (Attiya, Bar-Noy and Dolev 1995), but compare-and-set does
+ * (Herlihy, "Wait-Free Synchronization", 1991). Written values are unique, so each read identifies the write that it saw.
  */
 
 import type { Model } from '../checkers/core/model.ts'

@@ -1,8 +1,8 @@
 /**
- * Independent registers: read, write and compare-and-set, judged at the promised level. Every
- * written value is unique by default, so that a read names its write and checking stays near linear. A
- * compare-and-set expects what was last seen of its key, or it would hardly ever succeed; one that
- * fails tells what it saw and counts as a read. In the end every node is read once more, key by key.
+ * Reads, writes and compare-and-sets on independent registers, checked at the promised level. Written values are unique by
+ * default, so each read identifies its write and checking takes nearly linear time. A compare-and-set expects the last value
+ * seen for its key; otherwise it would rarely succeed. A failed compare-and-set that reports the actual value counts as a
+ * read. At the end, every key is read at every node.
  */
 
 import type { Model } from '../checkers/core/model.ts'
@@ -21,7 +21,7 @@ import { settleOption } from './shared/keys.ts'
 import { promiseTable } from './shared/promise-table.ts'
 import { checkRegisters, planFinalReads } from './shared/registers.ts'
 
-/** How many values are written over and over with `--option values=few`. */
+/** The number of distinct values with `--option values=few`. */
 const FEW = 5
 
 export const registerOptions = {
@@ -65,7 +65,7 @@ export const registerOptions = {
   },
 } as const
 
-/** @param opening the first calls; the others are random */
+/** @param opening the kinds of the first calls on key 0; all other calls are random */
 export const planRegisters = (
   { random, options, level }: Context,
   opening: State['opening'] = [],
@@ -109,18 +109,18 @@ type Context = PlanContext<typeof registerOptions, keyof typeof promiseTable.reg
 
 interface State {
   readonly stream: Stream
-  /** For each write or compare-and-set. */
+  /** The number of reads per write or compare-and-set. */
   readonly reads: number
   readonly unique: boolean
-  /** The next value nobody has written to this key yet. */
+  /** The next unused value for this key. */
   readonly fresh: number
-  /** What the register was last seen to hold. */
+  /** The last value observed in the register. */
   readonly seen: number
   /** The kinds of the next calls, if they are not random. */
   readonly opening: readonly RegisterCall['f'][]
 }
 
-/** Reads, and as many writes as compare-and-sets. */
+/** Generates the calls for one key. Writes and compare-and-sets are equally likely. */
 const register = (state: State): Generator<RegisterCall> => ({
   step(context) {
     const thread = context.free[0]
@@ -147,7 +147,7 @@ const register = (state: State): Generator<RegisterCall> => ({
   },
 })
 
-/** What a completion tells of the register's value. */
+/** The register's value according to a completion, if it reveals one. */
 const seenIn = (event: RegisterCall & { readonly type: string }): number | null | undefined => {
   if (event.type === 'ok') return event.f === 'cas' ? event.value[1] : event.value
   return event.type === 'fail' && event.f === 'cas' ? event.value[2] : undefined

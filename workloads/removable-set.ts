@@ -1,7 +1,7 @@
 /**
- * A set from which elements are removed as well: every add carries a new element, some time after its acknowledgement
- * it is removed, once. When the faults are healed and the replicas have had time to agree, every thread reads
- * the whole set: nothing that was removed may be back, nothing that was added gone.
+ * A set with removes. Each add uses a new element, and an acknowledged element may later be removed, once. After healing and
+ * a settling period, every thread reads the whole set. No removed element may reappear, and no other acknowledged element
+ * may be missing.
  */
 
 import { stats } from '../checkers/run/stats.ts'
@@ -20,7 +20,7 @@ import { countMissing } from './shared/sets.ts'
 
 const read: RemovableSetCall = { f: 'read', value: null }
 
-/** One call of so many is a read. */
+/** One in this many calls is a read. */
 const READS = 40
 
 export default defineWorkload({
@@ -45,7 +45,7 @@ export default defineWorkload({
     return {
       observe: ({ type, f, value }) => {
         if (f === 'add' && type === 'ok') present.add(value)
-        // After a remove of unknown outcome, the element may be there or not.
+        // After an indeterminate remove, the element may or may not be present.
         if (f === 'remove' && type !== 'invoke' && type !== 'fail') present.delete(value)
         if (f === 'remove' && type === 'ok') removed.add(value)
       },
@@ -72,11 +72,11 @@ export default defineWorkload({
 interface State {
   readonly chance: Stream
   readonly fresh: number
-  /** Acknowledged elements that nobody has tried to remove. */
+  /** Acknowledged elements for which no remove has been invoked. */
   readonly present: readonly number[]
 }
 
-/** Half adds, half removes of elements drawn from those that are there. */
+/** Generates adds and removes in about equal numbers, with an occasional read. A remove picks a random element of `present`. */
 const changes = (state: State): Generator<RemovableSetCall> => ({
   step(context) {
     const thread = context.free[0]

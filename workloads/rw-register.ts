@@ -1,7 +1,7 @@
 /**
- * Transactions that write and read registers (Kingsbury & Alvaro, "Elle", VLDB 2020). Every value is written to its register once, so
- * that a read names its write; in which order values followed each other must be inferred, so less can be said than of lists.
- * Any system has registers, and blind writes are what some get wrong.
+ * Elle's rw-register workload (Kingsbury & Alvaro, "Elle", VLDB 2020): transactions read and write registers. Values are
+ * unique per register, so each read identifies its write. The version order must be inferred, so this finds fewer anomalies
+ * than list-append. But every system supports registers, and some get blind writes wrong.
  */
 
 import { stats } from '../checkers/run/stats.ts'

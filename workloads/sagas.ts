@@ -1,4 +1,7 @@
-/** Each client starts a saga, of which a service may refuse a step, asks for its state a few times, and starts the next one. */
+/**
+ * Each client starts a saga, polls its state a few times, and starts the next one. In half of the sagas, a service rejects a
+ * step.
+ */
 import { hasEffect, type SagaStatus, sagaOutcomeWith } from '../checkers/data-types/saga-outcome.ts'
 import { stats } from '../checkers/run/stats.ts'
 import { defineWorkload, type SagaCall } from '../harness/index.ts'

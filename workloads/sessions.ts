@@ -1,6 +1,6 @@
 /**
- * Sessions on a few registers, for systems that answer reads from replicas. What is judged follows the system's promise:
- * the session guarantees (Terry et al. 1994) that it includes, and always that the replicas converge.
+ * Sessions on a few registers, for systems that serve reads from replicas. Checks the session guarantees (Terry et al. 1994)
+ * that the system's promise implies, and always checks that the replicas converge.
  */
 
 import type { Model } from '../checkers/core/model.ts'

@@ -1,8 +1,7 @@
 /**
- * A grow-only set: every add carries a new element, a few reads run beside them to see how long an
- * element takes to show, and when the faults are healed and the cluster serves again every thread reads
- * the whole set, until all see every acknowledged element or the settling time is over. The simplest question there
- * is: is what was acknowledged still there, at every node?
+ * A grow-only set, which tests for lost writes: is every acknowledged element present on every node? Each add uses a new
+ * element, and occasional reads measure how long elements take to become visible. Once the cluster has recovered, every
+ * thread reads the whole set until all of them see every acknowledged element or the settling time is over.
  */
 
 import { stats } from '../checkers/run/stats.ts'

@@ -1,4 +1,4 @@
-/** The workloads of transactions on stores in memory: one that does one transaction after the other, and ones that do not. */
+/** Runs the transactional workloads against in-memory stores: a serial one, and several with isolation bugs. */
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../checkers/core/checker.ts'
 import { typesOf } from '../checkers/testing/verdicts.ts'
@@ -19,14 +19,14 @@ import writeSkew from './write-skew.ts'
 
 type Operation = readonly [kind: string, key: number, value: unknown]
 
-/** Which transactions, by the order in which they committed, a read of a key sees. */
+/** Whether a read of `key` sees the transaction with commit index `commit`. */
 type Sees = (commit: number, now: number, key: number, nth: number) => boolean
 
 const all: Sees = () => true
-/** Not the last two, as if they were still running. */
+/** Hides the last two commits, as if they were still running. */
 const late: Sees = (commit, now) => commit < now - 2
 
-/** Transactions on lists or registers: nothing is refused. */
+/** A store of lists or registers that never aborts a transaction. */
 const store = (sees: Sees, type: 'lists' | 'registers' = 'registers') => {
   const log: (readonly Operation[])[] = []
   return (call: Call, nth: number): readonly Operation[] => {
@@ -46,7 +46,7 @@ const store = (sees: Sees, type: 'lists' | 'registers' = 'registers') => {
   }
 }
 
-/** Accounts: a transfer may compute with balances that were read before the last ones. */
+/** A bank. If `careless`, a transfer computes with stale balances. */
 const accounts = (careless: boolean) => {
   let now: Record<string, number> = {}
   let before = now
@@ -64,7 +64,7 @@ const accounts = (careless: boolean) => {
   }
 }
 
-/** Rows by key, found or not yet. */
+/** A store for the predicate workload. If `blind`, inserts and the first scan of a transaction miss existing rows. */
 const rows = (blind: boolean) => {
   const found = new Map<unknown, number[]>()
   return ({ f, key, value }: Call): unknown => {
@@ -82,7 +82,7 @@ interface Judged {
   readonly claimed?: string
 }
 
-/** A second of a workload on a store that is called one call after the other. */
+/** Runs a workload for one second against a store that handles one call at a time, and returns the verdict of checker `name`. */
 const verdictOf = async (name: string, asked: Judged): Promise<Verdict> => {
   const { workload, serve, claimed = 'strict-serializable' } = asked
   const defaults = Object.entries(workload.options).map(([key, option]) => [key, option.default])
@@ -111,7 +111,7 @@ const verdictOf = async (name: string, asked: Judged): Promise<Verdict> => {
   return plan.checkers[name]!(history, unlimited)
 }
 
-/** Rows of even keys are late, for readers of every other transaction those of odd ones. */
+/** Even-numbered calls miss recent writes to odd keys, and odd-numbered calls miss recent writes to even keys. */
 const forked: Sees = (commit, now, key, nth) => commit < now - 8 || key % 2 === nth % 2
 const everyOther: Sees = (commit, now, _, nth) => nth % 2 === 0 || commit < now - 5
 
@@ -138,19 +138,19 @@ const workloads: readonly (readonly [
 ]
 
 describe.each(workloads)('%s', (name, workload, serve, type) => {
-  test('is valid on a store that does one transaction after the other', async () => {
+  test('is valid on a serial store', async () => {
     expect((await verdictOf(name, { workload, serve: serve(false) })).valid).toBe(true)
   })
 
-  test(`finds ${type} on one that does not`, async () => {
+  test(`finds ${type} on a store with an isolation bug`, async () => {
     const found = typesOf(await verdictOf(name, { workload, serve: serve(true) }))
     expect(found.some((one) => one.startsWith(type))).toBe(true)
   })
 })
 
-describe('the level that is judged', () => {
+describe('the checked isolation level', () => {
   const workload = listAppend
-  /** Who only reads sees what was there a while ago: serializable, and no more. */
+  /** Read-only transactions see a stale snapshot, which is serializable but not strict serializable. */
   const serve = () => {
     const serveAll = store((commit, now, _, nth) => nth < 0 || commit < now - 5, 'lists')
     return (call: Call, nth: number) => {
@@ -164,7 +164,7 @@ describe('the level that is judged', () => {
     ['linearizable', false],
     ['serializable', true],
     ['read-committed', true],
-  ])('is what the system claims: %s', async (claimed, valid) => {
+  ])('follows the claim of the system: %s', async (claimed, valid) => {
     const verdict = await verdictOf('list-append', { workload, serve: serve(), claimed })
     expect(verdict.valid).toBe(valid)
   })

@@ -1,6 +1,7 @@
 /**
- * Write skew (Berenson et al., SIGMOD 1995): of two keys, two transactions each read both, and write one of them when neither was
- * written, as two doctors do who each go off call because the other one is on. Every pair of keys is used once.
+ * Write skew (Berenson et al., SIGMOD 1995): two transactions each read the same pair of keys, and each writes a different
+ * one. If both commit and neither saw the other's write, they are like two doctors who each go off call because the other is
+ * on call. Each pair of keys is used once.
  */
 
 import { stats } from '../checkers/run/stats.ts'

@@ -4,7 +4,7 @@ import { checkClocks } from './clocks.ts'
 
 const JUMP_MS = 60_000
 
-/** A node whose process has a shifted clock in its memory. Its system gives these answers, and then no more. */
+/** A node with one process whose clock is shifted. The system gives these answers in turn, and then stops answering. */
 const clusterThatAnswers = (...answers: ClockStatement[]) => {
   const reading = { pid: 1, process: 'db', offsetMs: JUMP_MS, wantedMs: JUMP_MS, isSkewed: true }
   const clocks = { read: async () => ({ n1: [reading] }), ask: async () => answers.shift() }

@@ -1,6 +1,6 @@
 /**
- * What the faults of clocks share. Evidence comes from what the nodes' processes read on their clocks, and from the tested
- * system itself where it can tell the time.
+ * Shared code for the clock faults. Their evidence is the time that each process of a node reads and, where available, the
+ * time that the system under test reports.
  */
 import { z } from 'zod'
 import type { FaultDeclaration } from '../../harness/index.ts'
@@ -18,18 +18,18 @@ import {
 } from '../../harness/index.ts'
 import { defineNodeFault } from './nodes.ts'
 
-/** How far a clock may be from where it was put; ms. */
+/** The allowed difference between the time that the system reports and the planned time. */
 const TOLERANCE_MS = 5
 
-/** How long a system that tells the time in whole seconds is asked again, to see it change; ms. */
+/** How long to keep polling a system that reports whole seconds, in order to see the second change. */
 const ASK_MS = 1200
 
 /** The fields of every plan that skews clocks. */
 export const clockFields = {
   targets,
-  /** Also CLOCK_MONOTONIC. */
+  /** Skew CLOCK_MONOTONIC as well. */
   monotonic: z.literal(true).exactOptional(),
-  /** Only in processes of this name. */
+  /** Skew only the processes with this name. */
   process: z.string().min(1).exactOptional(),
 }
 
@@ -41,10 +41,7 @@ export const nonZero = (most: number) =>
     .max(most)
     .refine((value) => value !== 0, 'expected a number other than 0')
 
-/**
- * How many processes of each node were skewed at the injection: a node that has ended since then needs no other
- * evidence.
- */
+/** The number of skewed processes on each node at injection time. If a node has exited since, this is its only evidence. */
 export type SkewedProcesses = Readonly<Record<string, number>>
 
 type ClockPlan = Json & ClockScope & { readonly targets: Targets }
@@ -60,7 +57,6 @@ interface ClockFault<P extends ClockPlan, S extends SkewRecord>
   skew(plan: P): S
 }
 
-/** A fault that skews the clocks of nodes. */
 export const defineClockFault = <P extends ClockPlan, S extends SkewRecord>({
   kind,
   skew,
@@ -85,9 +81,9 @@ export const defineClockFault = <P extends ClockPlan, S extends SkewRecord>({
   })
 
 /**
- * Evidence that all clocks are where they were put: in all processes, and in what the system says.
- * @param skewed as recorded at the injection; absent after healing
- * @param isMoving clocks move too fast to be compared with what the system said a moment ago
+ * Checks that every process, and the system itself, reports the planned clock offset.
+ * @param skewed as recorded at injection time; omitted after healing
+ * @param isMoving the offset changes too quickly to compare with the system's reply, so the system is not asked
  */
 export const checkClocks = async (
   cluster: ClusterWith<'clocks'>,
@@ -140,7 +136,11 @@ const checkNode = (
 
 const signed = (ms: number): string => `${ms < 0 ? '' : '+'}${Number(ms.toFixed(1))}`
 
-/** What the system says of its time; one that tells it in whole seconds is asked until that is precise enough. */
+/**
+ * Measures the clock offset that the system reports. Each reply bounds the offset to an interval, which is a second wide if
+ * the system reports whole seconds. Polling and intersecting the intervals narrows it: [0, 1000] and [-997, 3] give [0, 3],
+ * or 1.5 ± 1.5 ms. Stops when the interval is at most `TOLERANCE_MS` wide, or after `ASK_MS`.
+ */
 const askTime = async (
   cluster: ClusterWith<'clocks'>,
   node: string,
@@ -150,13 +150,13 @@ const askTime = async (
   let to = Infinity
   do {
     const statement = await cluster.clocks.ask(node)
-    // Earlier answers still count: they may show that the system ignores the fault.
+    // Keep the earlier replies: they may show that the system ignores the fault.
     if (statement === undefined) break
     from = Math.max(from, statement.offsetMs - statement.withinMs)
     to = Math.min(to, statement.offsetMs + statement.withinMs)
-    // Answers that contradict each other: the clock has moved.
+    // The intervals do not overlap, so the clock has moved.
     if (from > to) return statement
-    // The requests must not load the system.
+    // Pause, so that polling does not put load on the system.
     await cluster.sleep(3)
   } while (to - from > TOLERANCE_MS && cluster.uptimeMs() < deadline)
   return to === Infinity ? undefined : { offsetMs: (from + to) / 2, withinMs: (to - from) / 2 }

@@ -9,11 +9,11 @@ import {
   resolveDamageTargets,
 } from './damage.ts'
 
-describe('damage is refused', () => {
+describe('file damage', () => {
   const refused = (targets: Parameters<typeof refuseDamage>[0]['targets'], size = 5) =>
     refuseDamage({ targets }, testTopology(size))
 
-  test('on more than a minority', () => {
+  test('is rejected on more than a minority', () => {
     expect(refused(['n1', 'n2', 'n3'])).toBe(
       'would damage 3 of 5 nodes, more than a minority: choose fewer, or set "force": true',
     )
@@ -23,17 +23,17 @@ describe('damage is refused', () => {
     expect(refused('server')).toMatch('5 of 5')
     expect(refused({ role: 'server', pick: 'majority' })).toMatch('3 of 5')
   })
-  test('not on a minority, nor on the only node', () => {
+  test('is allowed on a minority, and on a single-node cluster', () => {
     expect(refused(['n1', 'n2'])).toBeUndefined()
     for (const word of ['one', 'minority', 'primary', 'leader'])
       expect(refused(word)).toBeUndefined()
     expect(refused({ role: 'server', pick: 'one' })).toBeUndefined()
     expect(refused('all', 1)).toBeUndefined()
   })
-  test('not when forced', () => {
+  test('is allowed on all nodes with force', () => {
     expect(refuseDamage({ targets: 'all', force: true }, testTopology(5))).toBeUndefined()
   })
-  test('also when it turns out at the moment', async () => {
+  test('is also rejected at injection time if the targets are a majority', async () => {
     const cluster = testCluster(3) as ClusterWith<'disks' | 'processes'>
     const plan = { targets: ['n1', 'n2'], glob: '*', seed: 1 }
     await expect(resolveDamageTargets(cluster, plan)).rejects.toThrow('would damage 2 of 3 nodes')
@@ -41,7 +41,7 @@ describe('damage is refused', () => {
   })
 })
 
-test('a glob that matches nothing names what there is', async () => {
+test('the error for a glob that matches nothing lists existing files', async () => {
   const list = async (_: string, glob: string) =>
     glob === '**/*' ? [{ path: 'wal/0.wal', bytes: 8 }] : []
   const cluster = { ...testCluster(3), disks: { list } } as unknown as ClusterWith<'disks'>
@@ -50,7 +50,7 @@ test('a glob that matches nothing names what there is', async () => {
   )
 })
 
-test('a fingerprint is the content itself as long as that is short', () => {
+test('a fingerprint is hex for short content and a hash for long content', () => {
   expect(fingerprint(Buffer.from([0, 255]))).toBe('00ff')
   expect(fingerprint(Buffer.alloc(17))).toMatch(/^sha256:[0-9a-f]{16}$/)
 })

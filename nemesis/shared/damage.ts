@@ -1,12 +1,12 @@
 /**
- * What the faults that damage data files share. The plan's own seed and the files that are there decide which bytes are hit.
- * No replicated system promises to survive damage on a majority, so more than a minority needs `force`.
+ * Shared code for the faults that damage data files. The plan's seed and the existing files determine which bytes are hit.
+ * No replicated system promises to survive damage on a majority, so hitting more than a minority requires `force`.
  *
- * Damage is not undone, because putting bytes back under a system that has written since would damage it again. Healing
- * starts the nodes that ended. A node that refuses its damaged data is repaired as an operator would do it, while a majority
- * of the nodes with its role runs: it starts with an empty folder, as a new member where the system has members. Since
- * damage stays, and etcd takes new members only while all others are healthy, generated plans hit the same node all through
- * a run.
+ * Healing does not undo the damage, because the system may have written since, and restoring the old bytes would corrupt the
+ * files again. It restarts the nodes that exited. If a node cannot start with its damaged data, and a majority of the nodes
+ * with its role is running, it is repaired as an operator would: it restarts with an empty data folder, as a new member if
+ * the system tracks membership. Generated plans hit the same node throughout a run, because damage accumulates and because
+ * etcd only accepts a new member while all others are healthy.
  */
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
@@ -38,7 +38,7 @@ const SIMPLE_GLOB =
 /** The matcher passes other characters, such as `+`, on to a regular expression. */
 const GLOB_SYNTAX = /^(?:[\p{L}\p{N} *?{,}/._@=:~#%-]|\[\^?[\w-]+\])*$/u
 
-/** The time for matching a name grows exponentially with these counts, and a plan may come from anywhere. */
+/** Matching time grows exponentially with these counts, and plans are untrusted input. */
 const isSimpleGlob = (glob: string): boolean => {
   const count = (pattern: RegExp) => (glob.match(pattern) ?? []).length
   const isSmall =
@@ -51,33 +51,33 @@ export const damageFields = {
   targets,
   /** The files that may be hit, relative to the data folder. */
   glob: z.string().min(1).refine(isSimpleGlob, SIMPLE_GLOB).default('**/*'),
-  /** Draws the places. */
+  /** Determines which bytes are damaged. */
   seed: z.int().min(0),
-  /** The nodes are killed first and find the damage when they start. */
+  /** Kill the nodes first, so that they find the damage when they restart. */
   killFirst: z.literal(true).exactOptional(),
-  /** More than a minority may be hit. */
+  /** Allow damage on more than a minority of the nodes. */
   force: z.literal(true).exactOptional(),
 }
 const fields = z.strictObject(damageFields)
 export type DamagePlan = z.output<typeof fields>
 
-/** One place that was damaged. */
+/** One damaged byte range. */
 export type Damage = {
   readonly node: string
   readonly path: string
   readonly at: number
   readonly bytes: number
-  /** The content before and after, in hex; a digest where it is long, empty where it was cut off. */
+  /** The content before and after, in hex. Long content is hashed, and `is` is empty after a truncation. */
   readonly was: string
   readonly is: string
-  /** Whether it read back as planned at once. */
+  /** Whether reading the range back right away showed the planned change. */
   readonly took: boolean
 }
 type DamageDone = { readonly killed: boolean; readonly damage: readonly Damage[] }
 
 interface DamageFault<P extends DamagePlan>
   extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence'> {
-  /** Draws what a plan has besides the common fields. */
+  /** Generates the plan fields that are specific to this fault. */
   draw(random: Random): Omit<P, keyof DamagePlan>
   /** Damages files of one node. */
   damage(
@@ -87,7 +87,6 @@ interface DamageFault<P extends DamagePlan>
   ): Promise<readonly Damage[]>
 }
 
-/** A fault that damages data files. */
 export const defineDamageFault = <P extends DamagePlan>({
   draw,
   damage,
@@ -129,7 +128,7 @@ export const planDamageTargets = ({ members }: Topology): Targets => [
   (members.findLast(({ serves }) => serves) ?? members.at(-1)!).name,
 ]
 
-/** Why a plan without `force` must not run: it may hit more than a minority. */
+/** Returns an error message if the plan could hit more than a minority and does not set `force`. */
 export const refuseDamage = (
   { targets, force }: { readonly targets: Targets; readonly force?: true },
   { members }: Pick<Topology, 'members'>,
@@ -137,7 +136,7 @@ export const refuseDamage = (
   if (force === true) return undefined
   if (typeof targets === 'string' || 'role' in targets)
     return refuseMajority(maxTargetCount(targets, members), members.length)
-  // Nodes with the same role do the same work: a minority of all nodes may be a majority of the servers.
+  // Count per role: a minority of all nodes may still be a majority of the servers.
   return [...new Set(members.map(({ role }) => role))]
     .map((role) =>
       refuseMajority(
@@ -153,10 +152,10 @@ const refuseMajority = (hit: number, nodes: number): string | undefined =>
     ? undefined
     : `would damage ${hit} of ${nodes} nodes, more than a minority: choose fewer, or set "force": true`
 
-/** The repair under way on each cluster, by its disks: two at once would repair each other's nodes. */
+/** Each cluster's current repair, keyed by `cluster.disks`. Repairs run one at a time, or they would repair each other's nodes. */
 const repairs = new WeakMap<Disks, Promise<void>>()
 
-/** The nodes that a plan means, killed where it says so. @throws Error when they are too many */
+/** Resolves the plan's targets, and kills them if `killFirst` is set. @throws Error if they are more than a minority */
 export const resolveDamageTargets = async (
   cluster: ClusterWith<'disks' | 'processes'>,
   { targets, killFirst, force }: Pick<DamagePlan, 'targets' | 'killFirst' | 'force'>,
@@ -200,12 +199,12 @@ export const fingerprint = (content: Buffer): string =>
     ? content.toString('hex')
     : `sha256:${createHash('sha256').update(content).digest('hex').slice(0, 16)}`
 
-/** A change of one place, with its content before. */
+/** An edit to a byte range, with the range's previous content. */
 interface Change extends DataEdit {
   readonly was: Buffer
 }
 
-/** Overwrites places. @returns the damage, without places whose file is gone meanwhile */
+/** Overwrites byte ranges. @returns the damage done, omitting ranges whose file has since been deleted */
 export const overwritePlaces = async (
   cluster: ClusterWith<'disks'>,
   node: string,
@@ -221,15 +220,15 @@ export const overwritePlaces = async (
   })
 }
 
-/** How long a restarted node must run to count as running on its data. */
+/** How long a restarted node must stay up to show that it accepted its data. */
 const LIVE_MS = 2000
-/** How much longer it is watched while the system is not ready. */
+/** The additional wait while the system is not ready. */
 const SLOW_START_MS = 6000
 
-/** A repair is tried again when the healing of another fault has started the node meanwhile. */
+/** Repair attempts. A repair is retried because healing another fault may restart the node in the middle of it. */
 const REPAIRS = 3
 
-/** Starts the nodes that ended, and repairs those that end again on their damaged data. */
+/** Restarts the nodes that exited, and repairs any that exit again because of their damaged data. */
 export const healDamage = (cluster: ClusterWith<'disks' | 'processes'>): Promise<void> => {
   const disks = cluster.disks
   const before = repairs.get(disks) ?? Promise.resolve()
@@ -240,7 +239,7 @@ export const healDamage = (cluster: ClusterWith<'disks' | 'processes'>): Promise
 
 const startOrRepair = async (cluster: ClusterWith<'disks' | 'processes'>): Promise<void> => {
   const ended = await findGone(cluster, nodeNames(cluster))
-  // A node that refuses its data at once is no failure of the healing.
+  // A node that rejects its data at startup does not make the healing fail.
   await Promise.all(ended.map((name) => cluster.processes.start([name]).catch(() => {})))
   const damaged = await cluster.disks.damaged()
   const started = damaged.filter((name) => ended.includes(name))
@@ -250,7 +249,7 @@ const startOrRepair = async (cluster: ClusterWith<'disks' | 'processes'>): Promi
     cluster.uptimeMs() < deadline
   )
     await cluster.sleep(100)
-  // A JVM needs longer to reach its data, and another fault may just have started the node. This wait ends when a node does.
+  // A JVM takes longer to reach its data, and another fault may have just started the node. The wait ends if a node exits.
   if (damaged.length > 0)
     await cluster.awaitReady?.(SLOW_START_MS, new AbortController().signal).catch(() => {})
   const gone = await findGone(cluster, nodeNames(cluster))
@@ -260,14 +259,14 @@ const startOrRepair = async (cluster: ClusterWith<'disks' | 'processes'>): Promi
   if (repairable.length > 0) await replaceData(cluster, repairable)
 }
 
-/** Whether most nodes with the same role run, so that they can restore an empty one. */
+/** Whether a majority of the nodes with this node's role is running, so that they can restore its data. */
 const runsMajority = (nodes: readonly Member[], name: string, gone: readonly string[]): boolean => {
   const { role } = nodes.find((node) => node.name === name)!
   const alike = nodes.filter((node) => node.role === role)
   return alike.filter((node) => !gone.includes(node.name)).length > alike.length / 2
 }
 
-/** What operators do with a broken member: delete its data and let it join as a new one. */
+/** Repairs broken members as an operator would: deletes their data and lets them rejoin as new members. */
 const replaceData = async (
   cluster: ClusterWith<'processes'>,
   nodes: readonly string[],
@@ -293,7 +292,7 @@ const findGone = async (
   return nodes.filter((_, place) => states[place]!.state === 'gone')
 }
 
-/** Evidence after healing: reports which damage is still there, and that no node is down for another reason. */
+/** Evidence after healing: reports how much damage remains, and checks that only damaged targets are down. */
 export const checkDamageHealed = async (
   cluster: ClusterWith<'disks' | 'processes'>,
   { targets, done }: Injection<Pick<DamageDone, 'damage'>>,
@@ -317,7 +316,7 @@ export const checkDamageHealed = async (
   return { held, summary, details: { dead, replaced } }
 }
 
-/** How many damaged places still hold what they were left with. */
+/** Counts the damaged ranges that have not been overwritten since. */
 const countLeft = async (
   cluster: ClusterWith<'disks'>,
   nodes: readonly string[],

@@ -1,8 +1,8 @@
-/** Evidence about disks: what a test write of 4 KiB to the data folders of nodes meets. */
+/** Evidence for disk faults, based on a 4 KiB test write to each node's data folder. */
 import type { ClusterWith, DiskAnswer, Evidence, Injection } from '../../harness/index.ts'
 import { countInState } from './nodes.ts'
 
-/** The nodes on which a test write ends in one of these ways. */
+/** The nodes on which a test write has one of the `wanted` outcomes. */
 export const findNodesByWrite = async (
   cluster: ClusterWith<'disks'>,
   nodes: readonly string[],
@@ -12,7 +12,7 @@ export const findNodesByWrite = async (
   return nodes.filter((_, place) => wanted.includes(answers[place]!))
 }
 
-/** Evidence that the targets run and take writes, after healing. */
+/** Checks after healing that the targets are running and their disks accept writes. */
 export const checkDisksHealed = async (
   cluster: ClusterWith<'disks' | 'processes'>,
   { targets }: Pick<Injection, 'targets'>,

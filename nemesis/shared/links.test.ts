@@ -35,7 +35,7 @@ describe('links', () => {
   test('of a node are those with all other nodes, both ways', async () => {
     expect(await told({ of: 'primary' })).toEqual(['n1>n2', 'n1>n3', 'n2>n1', 'n3>n1'])
   })
-  test('may be those with clients, and one way', async () => {
+  test('can be restricted to clients or to one direction', async () => {
     expect(await told({ of: ['n1'], with: 'clients' })).toEqual(['clients>n1', 'n1>clients'])
     expect(await told({ of: ['n1'], way: 'in' })).toEqual(['n2>n1', 'n3>n1'])
     expect(await told({ of: ['n1'], with: 'all', way: 'out' })).toEqual([
@@ -44,7 +44,7 @@ describe('links', () => {
       'n1>n3',
     ])
   })
-  test('of several nodes count once', async () => {
+  test('are deduplicated', async () => {
     expect(await told({ of: 'all' })).toHaveLength(6)
     expect(
       await told([
@@ -53,7 +53,7 @@ describe('links', () => {
       ]),
     ).toEqual(['n1>n2'])
   })
-  test('of unknown ends, and from a node to itself, are refused', () => {
+  test('are rejected if an end is unknown or both ends are the same node', () => {
     expect(findUnknownEnds([{ from: 'n1', to: 'n9' }], topology(3))).toEqual(['n9'])
     expect(findUnknownEnds([{ from: 'clients', to: 'n1' }], topology(3))).toEqual([])
     expect(findUnknownEnds({ of: 'primary' }, topology(3, false))).toEqual(['primary'])
@@ -61,7 +61,7 @@ describe('links', () => {
     expect(refuseLinks({ of: 'all' }, topology(1))).toContain('clients')
     expect(refuseLinks({ of: 'all', with: 'clients' }, topology(1))).toBeUndefined()
   })
-  test('planned from a seed are valid, known, and the same again', () => {
+  test('in generated plans are valid, name known nodes, and are deterministic', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 9 }), fc.nat(9), fc.integer(), (size, nth, seed) => {
         const plan = planLinks(topology(size), random(seed), nth)

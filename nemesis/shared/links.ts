@@ -1,6 +1,6 @@
 /**
- * What the faults of links share. A plan names links one by one, or by the nodes at one end, which may be a role that is
- * resolved at the injection.
+ * Shared code for the faults that affect network links. A plan either lists links, or names the nodes at one end. It may
+ * name a role, which is resolved at injection time.
  */
 import { z } from 'zod'
 import type { ClusterWith } from '../../harness/index.ts'
@@ -29,8 +29,8 @@ import {
 const end = z.string().min(1)
 
 /**
- * All links of some nodes (`of`) with the other nodes, with clients or with both (`with`; nodes), in both
- * directions or only towards or from those nodes (`way`; both); or a list of directed ones.
+ * Either a list of directed links, or all links of the nodes in `of`. `with` selects the other end: nodes (the default),
+ * clients or all. `way` selects the direction: both (the default), in or out.
  */
 export const links = z.union(
   [
@@ -51,7 +51,7 @@ export const links = z.union(
 )
 export type Links = z.infer<typeof links>
 
-/** The checks of every plan that names links. */
+/** Validation shared by all plans that name links. */
 export const linkChecks = {
   unknownNodes({ links }: { readonly links: Links }, topology: Topology): readonly string[] {
     if ('of' in links) return unknownTargets(links.of, topology)
@@ -71,7 +71,7 @@ export const linkChecks = {
   replaces: true,
 } as const
 
-/** Kinds of shaping that are faults by themselves; each is also the ability that it needs. */
+/** The kinds of traffic shaping that are faults in their own right. Each is also the name of the cluster ability that it needs. */
 type Kind = Exclude<Shaping['kind'], 'hold'>
 
 /** The fields of the plan besides `links` are the settings of the `Shaping`. */
@@ -83,11 +83,11 @@ type LinkPlan<K extends Kind> = { readonly [field: string]: Json } & Omit<
 interface LinkFault<K extends Kind, P extends LinkPlan<K>>
   extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence' | 'plan' | 'weight'> {
   readonly kind: K
-  /** Evidence that packets over these links, and over no others, are treated as planned. After healing there are none. */
+  /** Checks that the fault affects the `shaped` links as planned, and no others. After healing, `shaped` is empty. */
   check(cluster: ClusterWith<'traffic'>, plan: P, shaped: readonly Link[]): Promise<Evidence>
 }
 
-/** A fault that treats the packets of some links badly. */
+/** Defines a fault that applies traffic shaping to some links. */
 export const defineLinkFault = <K extends Kind, P extends LinkPlan<K>>({
   kind,
   check,
@@ -108,7 +108,7 @@ export const defineLinkFault = <K extends Kind, P extends LinkPlan<K>>({
     healed: (cluster, { done }) => check(cluster, done, []),
   })
 
-/** The links that a plan means at this moment, and the nodes that it names them by. */
+/** Resolves a plan's links against the current cluster, and returns them with the nodes that the plan names. */
 export const resolveLinks = async (
   cluster: Cluster,
   wanted: Links,
@@ -134,7 +134,7 @@ export const resolveLinks = async (
   return { targets: names, links: unique(found) }
 }
 
-/** The links between the members of two ends, each of which may be a role or a service. */
+/** Expands a link whose ends may be roles or services into links between their members. */
 const expandLink = (link: Link, ends: readonly Member[]): readonly Link[] =>
   expandNames([link.from], ends).flatMap((from) =>
     expandNames([link.to], ends).flatMap((to) => (from === to ? [] : [{ from, to }])),
@@ -144,7 +144,7 @@ const unique = (found: readonly Link[]): readonly Link[] => [
   ...new Map(found.map(({ from, to }) => [`${from} ${to}`, { from, to }])).values(),
 ]
 
-/** Draws links; those that find most come first. `nth` as in `Fault.plan`. */
+/** Picks random links. The first episode gets the choice that is most likely to find a bug. `nth` is as in `Fault.plan`. */
 export const planLinks = (topology: Topology, random: Random, nth: number): Links => {
   const names = topology.members.map(({ name }) => name)
   const [one = '', other = ''] = random.shuffle(names)

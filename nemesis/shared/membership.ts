@@ -1,4 +1,4 @@
-/** What the faults that change the membership of the tested system share. */
+/** Shared code for the faults that change the cluster's membership. */
 import {
   type ClusterWith,
   type Evidence,
@@ -10,7 +10,7 @@ import {
 } from '../../harness/index.ts'
 import { nodeNames } from './nodes.ts'
 
-/** Removes nodes one after the other, each followed by `next`. @throws Error where no majority would be left */
+/** Removes nodes one at a time, and calls `next` after each. @throws Error if no majority would be left */
 export const removeMembers = async (
   cluster: ClusterWith<'membership'>,
   nodes: readonly string[],
@@ -31,8 +31,8 @@ export const removeMembers = async (
 }
 
 /**
- * Whether the members that answer are a majority after a change: of the members there are then, and of the cluster's own
- * `nodes`, so that it cannot shrink to a majority of ever fewer.
+ * Whether the responsive members would be a majority after the change, both of the new membership and of the original
+ * cluster size `nodes`. The second condition keeps repeated removals from shrinking the cluster further and further.
  */
 export const keepsMajority = (
   { members, pending, views }: Members,
@@ -56,7 +56,7 @@ export const planRemoval = (
   return { targets: Array.isArray(targets) ? targets.slice(0, 1) : targets }
 }
 
-/** Healing: the cluster's own nodes are the members again, and all that answer list them. */
+/** Healing restores the original membership, and checks that every responsive node reports it. */
 export const membershipRestored = {
   heal: async (cluster: ClusterWith<'membership'>) => cluster.membership.restore(),
   async healed(cluster: ClusterWith<'membership'>): Promise<Evidence> {

@@ -1,4 +1,4 @@
-/** What faults of nodes share: their plans name nodes by `targets`, and healing starts the nodes that ended. */
+/** Shared code for the faults that act on nodes: their plans have `targets`, and healing restarts the nodes that exited. */
 import type {
   Cluster,
   ClusterWith,
@@ -10,7 +10,7 @@ import type {
 
 export { defineNodeFault, targetsOnly } from '../../harness/index.ts'
 
-/** Evidence that holds when all targets show it: `2 of 3 nodes frozen`. */
+/** Builds evidence that holds if `count` equals the number of targets. The summary reads like `2 of 3 nodes frozen`. */
 export const countEvidence = (
   count: number,
   { length }: readonly string[],
@@ -24,11 +24,11 @@ export const countEvidence = (
 
 export const nodeNames = ({ nodes }: Cluster): readonly string[] => nodes.map(({ name }) => name)
 
-/** The nodes whose files a fault has damaged; none on a cluster whose files cannot be reached. */
+/** The nodes whose files a fault has damaged. Empty if the cluster gives no access to files. */
 export const findDamaged = async ({ disks }: Cluster): Promise<readonly string[]> =>
   (await disks?.damaged().catch(() => undefined)) ?? []
 
-/** Starts all nodes that do not run. */
+/** Starts every node that is not running. */
 export const startNodes = (cluster: ClusterWith<'processes'>): Promise<void> =>
   cluster.processes.start(nodeNames(cluster))
 
@@ -38,7 +38,7 @@ export const readStates = (
 ): Promise<readonly ProcessState[]> =>
   Promise.all(nodes.map((name) => cluster.processes.state(name)))
 
-/** The process id of each node; null where it does not run. */
+/** Each node's process ID, or null if it is not running. */
 export const readPids = async (
   cluster: ClusterWith<'processes'>,
   nodes: readonly string[],

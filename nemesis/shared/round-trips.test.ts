@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest'
 import { isLikely, lostShare, medianMs, percentOverWays } from './round-trips.ts'
 
-describe('what round trips show', () => {
+describe('round-trip statistics', () => {
   const echo = (...sequences: number[]) => ({
     link: { from: 'n1', to: 'n2' },
     sent: 4,
     replies: sequences.map((sequence) => ({ sequence, ms: sequence, atMs: 0 })),
   })
-  test('the median, and the share without an answer', () => {
+  test('the median and the loss rate are computed from the replies', () => {
     expect(medianMs(echo(3, 1, 2))).toBe(2)
     expect(medianMs(echo())).toBeNaN()
     expect(lostShare(echo(0, 1, 1))).toBe(0.5)
   })
-  test('a count is likely near its share only, and less surely in runs', () => {
+  test('a count is plausible only near its expected value, with more tolerance for bursts', () => {
     expect(isLikely(20, 100, 20)).toBe(true)
     expect(isLikely(60, 100, 20)).toBe(false)
     expect(isLikely(0, 400, 20)).toBe(false)
@@ -20,7 +20,7 @@ describe('what round trips show', () => {
     expect(isLikely(100, 100, 100)).toBe(true)
     expect(isLikely(90, 100, 100)).toBe(false)
   })
-  test('two ways touch more than one, and less than twice as much', () => {
+  test('shaping both directions affects more round trips than one, but fewer than twice as many', () => {
     expect(percentOverWays(20, 1)).toBeCloseTo(20)
     expect(percentOverWays(20, 2)).toBeCloseTo(36)
   })

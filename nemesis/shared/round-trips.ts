@@ -1,6 +1,6 @@
 /**
- * How a shaped link shows: echo requests, which the kernels at its ends answer, are sent over it and over the links that the
- * fault must leave alone.
+ * Evidence for link faults. Sends echo requests (pings), which the kernel answers, over the shaped links and over the links
+ * that the fault must not affect.
  */
 import {
   CLIENTS,
@@ -18,7 +18,7 @@ export interface RoundTrip extends Echo {
 }
 
 export interface RoundTripOptions extends EchoOptions {
-  /** Measure at most so many shaped pairs of ends, and so many others. */
+  /** The maximum number of pairs to measure, applied separately to shaped and unshaped pairs. */
   readonly most?: number
 }
 
@@ -49,8 +49,8 @@ export const measureRoundTrips = async (
 }
 
 /**
- * The round trips over shaped links and over others. Without any answer the link is cut, or the node's network is, by
- * another fault: those are left out.
+ * Measures round trips and splits them into shaped links (`within`) and the rest (`others`). Links with no replies at all
+ * are omitted, on the assumption that another fault has cut them.
  */
 export const compareRoundTrips = async (
   cluster: ClusterWith<'traffic'>,
@@ -65,13 +65,13 @@ export const compareRoundTrips = async (
   }
 }
 
-/** The median round trip, ms; NaN where nothing came back. */
+/** The median round-trip time in ms, or NaN if there were no replies. */
 export const medianMs = ({ replies }: Echo): number => {
   const sorted = replies.map(({ ms }) => ms).toSorted((a, b) => a - b)
   return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN
 }
 
-/** Other links lose nothing, but a busy machine may answer too late. */
+/** The loss tolerated on unshaped links. They drop nothing, but a busy host may reply too late. */
 export const TOLERATED_SHARE = 0.05
 
 /** The share of requests that were not answered. */
@@ -79,8 +79,10 @@ export const lostShare = ({ sent, replies }: Echo): number =>
   1 - new Set(replies.map(({ sequence }) => sequence)).size / sent
 
 /**
- * Whether `hits` of `tries` fit a probability in percent, for single hits or runs of them: within five standard deviations,
- * which a correct count exceeds once in a million, and one run at either end.
+ * Whether `hits` out of `tries` is plausible for a probability of `percent`. The count must be within five standard
+ * deviations of the binomial mean, which a correct count misses about once in a million times. If hits come in bursts of
+ * `run`, the variance is multiplied by `run`; one more burst is allowed for the ends of the sample. For 100 tries at 20 %,
+ * the deviation is 4, so up to 20 + 5 × 4 + 1 = 41 hits pass.
  */
 export const isLikely = (hits: number, tries: number, percent: number, run = 1): boolean => {
   const share = percent / 100
@@ -88,6 +90,6 @@ export const isLikely = (hits: number, tries: number, percent: number, run = 1):
   return Math.abs(hits - tries * share) <= 5 * deviation + run
 }
 
-/** The percentage of round trips that are hit when each shaped way hits `percent` of its packets. */
+/** The percentage of round trips affected when each shaped direction affects `percent` of its packets. */
 export const percentOverWays = (percent: number, ways: number): number =>
   100 * (1 - (1 - percent / 100) ** ways)

@@ -1,6 +1,6 @@
 /**
- * What `upgrade` and `downgrade` share. They change the version of some nodes under load, one node after the other or all at
- * once. Healing finishes what was interrupted: all nodes run the newest version that any of them has.
+ * Shared code for `upgrade` and `downgrade`, which change the version of some nodes under load, one at a time or all at
+ * once. If that leaves mixed versions, healing upgrades all nodes to the newest version in the cluster.
  */
 import { z } from 'zod'
 import {
@@ -16,12 +16,12 @@ const GRACE_MS = 10_000
 
 const schema = z.strictObject({
   order: z.enum(['rolling', 'together']),
-  /** How many nodes get the other version before the change is interrupted. */
+  /** How many nodes change version. Fewer than all simulates an interrupted rollout. */
   nodes: z.union([z.literal('all'), z.int().positive()]),
 })
 type Plan = z.infer<typeof schema>
 
-/** Node → its version. */
+/** The version of each node, by name. */
 type Running = Readonly<Record<string, string>>
 type Done = { readonly from: Running; readonly to: Running }
 
@@ -44,7 +44,7 @@ export const defineVersionFault = (by: 1 | -1, summary: string): Fault<Plan, Don
     },
     mostEpisodes: ({ versions }) => {
       const { steps, initial } = versions!
-      // Healing ends a mix of versions: it takes all nodes to the newest.
+      // Healing upgrades a mixed cluster to its newest version, so count from there.
       const newest = listSteps(steps, initial, -1)[0]!
       return Math.max(1, listSteps(steps, [newest], by).length - 1)
     },
@@ -57,7 +57,7 @@ export const defineVersionFault = (by: 1 | -1, summary: string): Fault<Plan, Don
       order: nth === 0 ? 'rolling' : random.pick(['rolling', 'together']),
       nodes: nth === 0 ? 'all' : random.pick(['all', 1, minorityOf(members.length)]),
     }),
-    // Every node may take its whole time, one after the other, and so may what finishes the change.
+    // Allow the full timeout for each node in turn, and once more for the step that finalizes the change.
     deadlineMs: ({ nodes, versions }) => (nodes.length + 1) * (versions.readyMs + GRACE_MS),
     async inject(cluster, plan) {
       const from = readRunning(cluster)
@@ -129,7 +129,7 @@ const changeNodes = async (
     await processes.terminate(step, GRACE_MS)
     await Promise.all(step.map((name) => versions.change(name, version)))
     await processes.start(step)
-    // The next node follows when the system serves again. Another fault may keep it from that, which is no error.
+    // Wait until the system is ready before the next node. A timeout is no error: another fault may cause it.
     await cluster.awaitReady?.(versions.readyMs, new AbortController().signal).catch(() => {})
   }
 }

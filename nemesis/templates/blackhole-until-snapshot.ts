@@ -1,6 +1,6 @@
 /**
- * Cuts off a follower until the others have discarded the log entries that it misses, so that they must send it a snapshot: a
- * rarely tested way into its state. Set `writes` above what the system keeps of its log.
+ * Isolates a follower until the other nodes have compacted the log entries that it missed. It must then catch up from a
+ * snapshot, a rarely tested code path. Set `writes` higher than the number of log entries that the system retains.
  */
 import { defineTemplate } from '../../harness/index.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Sets the leader's clock ahead and back in turn. A lease that relies on a wall clock then ends early or late, and the old
- * leader serves while another one is elected.
+ * Sets the leader's clock alternately ahead and back. A lease that relies on a wall clock then expires early or late, and
+ * the old leader may keep serving while another one is elected.
  */
 import { defineTemplate } from '../../harness/index.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Cuts off each leader as soon as it leads, and reconnects it when the next one has been elected: stale leaders, racing terms
- * and clients that follow the wrong leader, one after the other.
+ * Isolates each new leader soon after its election, and reconnects it once the next one is elected. This repeatedly produces
+ * stale leaders, competing terms and clients that talk to the wrong leader.
  */
 import { defineTemplate } from '../../harness/index.ts'
 

@@ -1,6 +1,6 @@
 /**
- * The partition that finds most: the leader is alone with its clients, then rejoins. What it acknowledged meanwhile must
- * survive, or must not have been acknowledged.
+ * Isolates the leader from the other nodes but not from its clients, then heals the network. Any write that the leader
+ * acknowledged in the meantime must survive. This partition finds the most bugs.
  */
 import { defineTemplate } from '../../harness/index.ts'
 

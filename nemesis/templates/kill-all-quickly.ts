@@ -1,6 +1,6 @@
 /**
- * Kills all nodes at once, again before the last recovery has finished: data that only replication kept in memory is gone, and
- * recovery meets what the recovery before it left unfinished.
+ * Kills all nodes at once, and kills them again before they have fully recovered. Data that was only replicated in memory is
+ * lost, and each recovery starts from the state that an interrupted recovery left behind.
  */
 import { defineTemplate } from '../../harness/index.ts'
 

@@ -1,12 +1,12 @@
 /**
- * One crash while pauses decide which nodes form the quorum. A minority sleeps and misses writes; one node that has them
- * crashes; the others that have them fall asleep just when the minority wakes up. The minority and the crashed node are then
- * a majority that may know nothing of the writes. Found in NATS JetStream, where the crash must be a power failure, because
- * it acknowledges before it syncs.
+ * Uses pauses to control which nodes form the quorum around a single crash. A minority is paused and misses some writes. One
+ * node that has the writes crashes. The remaining nodes are paused just as the minority resumes. The minority and the
+ * restarted node now form a majority that may have none of the writes. Jepsen found this in NATS JetStream, which
+ * acknowledges before it syncs, so there the crash must be a power failure.
  */
 import { defineTemplate, minorityOf } from '../../harness/index.ts'
 
-/** The crash comes shortly before the pauses change, s, and the node is back shortly after. */
+/** The node crashes `BEFORE_S` seconds before the pauses swap, and restarts `AFTER_S` seconds after. */
 const BEFORE_S = 0.3
 const AFTER_S = 1
 

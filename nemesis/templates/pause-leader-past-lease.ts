@@ -1,6 +1,6 @@
 /**
- * Pauses the leader for longer than its lease, like a long garbage collection: it wakes up and believes that it still holds
- * the lease. What it does then, and what a client does that slept while it held a lock, must be refused.
+ * Pauses the leader for longer than its lease, like a long garbage collection. It resumes believing that it still holds the
+ * lease, and the system must reject its requests. The same goes for a client that was paused while it held a lock.
  */
 import { defineTemplate } from '../../harness/index.ts'
 

@@ -1,12 +1,12 @@
 /**
- * Membership changes through two leaders. The old leader is cut off while it is asked for one change; the next one is cut off
- * from one of its voters during its election and asked for another. With an even number of members both sides may then count
- * a majority, if the new leader changed the membership before it knew what was committed: the mistake in Raft's first
- * published rule for such changes. With an odd number of nodes one is removed first.
+ * Drives conflicting membership changes through two leaders. The old leader is isolated and asked for one change. The next
+ * leader is cut off from one of its voters as it is elected, and asked for another. With an even number of members, both
+ * sides can then reach a majority, if the new leader changes the membership before it knows which entries are committed.
+ * This is the bug in Raft's original single-server membership change. A cluster of odd size first loses one node.
  */
 import { defineTemplate } from '../../harness/index.ts'
 
-/** What the logs of leaders say after their election. */
+/** Matches the log line of a newly elected leader. */
 const ELECTED = 'leads in term|became leader|elected leader'
 /** How long before the partition a node is removed, s. */
 const SHRINK_S = 0.5

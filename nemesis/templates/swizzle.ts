@@ -1,6 +1,7 @@
 /**
- * Cuts nodes off one by one, over seconds, and reconnects them one by one in another order, so that the network passes through
- * many states instead of two. Its authors found more bugs with it than with any single partition.
+ * FoundationDB's swizzle: isolates nodes one by one over several seconds, then reconnects them in a different order, so that
+ * the network passes through many states instead of two. Its authors found more bugs this way than with any single
+ * partition.
  */
 import { defineTemplate } from '../../harness/index.ts'
 

@@ -1,9 +1,9 @@
 /**
- * Conflict-free replicated data types: counters, sets, registers and a map, a few objects of each, changed and read at all
- * replicas. Every update has an id, and a read tells which updates its replica had and what they came to; so each read is
- * judged by what its type makes of exactly these updates (`strong-eventual`, with
- * `checkers/weak-consistency/strong-eventual/crdts.ts`).
- * When faults are healed and replicas have had time, every thread reads everything: is any update missing?
+ * Conflict-free replicated data types: clients update and read a few counters, sets, registers and maps at all replicas.
+ * Every update has an ID, and a read returns both the value and the IDs of the updates that the replica has applied. The
+ * `strong-eventual` checker recomputes the value from exactly those updates (see
+ * `checkers/weak-consistency/strong-eventual/crdts.ts`). After healing and a settling period, every thread reads every
+ * object to detect lost updates.
  */
 
 import { appendTo } from '../../checkers/core/maps.ts'
@@ -26,10 +26,10 @@ import { drawUpdate } from './updates.ts'
 
 const names = crdts.map(({ name }) => name)
 
-/** One call of so many is a read. */
+/** One in this many calls is a read. */
 const READS = 3
 
-/** Replicas that have the same updates are judged by what they make of them, however long they are asked. */
+/** Final reads compare only the update IDs: if replicas with the same updates disagree, waiting longer will not help. */
 const listUpdates = (value: CrdtCall['value']): readonly number[] =>
   value !== null && 'updates' in value ? value.updates : []
 

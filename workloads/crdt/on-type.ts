@@ -1,4 +1,4 @@
-/** Judges the objects of one type alone: faults and phases, and the operations on keys of that type. */
+/** Restricts a checker to the operations on keys of one CRDT type, plus all nemesis events. */
 
 import { type Call, History } from '../../checkers/core/history/history.ts'
 import type { Checker } from '../../harness/index.ts'
@@ -7,7 +7,7 @@ export const onType =
   <C extends Call>(type: string, check: Checker<C>): Checker<C> =>
   (history, limits) => {
     const all = [...history]
-    // A completion follows its invocation, even if a damaged history gives it another key.
+    // Filter a completion by its invocation's key, because a malformed history may give it a different one.
     const events = all.filter((event, position) => {
       if (event.process === 'nemesis') return true
       const { key } = event.type === 'invoke' ? event : all[history.columns.partner[position]!]!

@@ -1,8 +1,8 @@
-/** Updates of each replicated data type, with few different values, so that they conflict. */
+/** Generates updates for each CRDT type. They use few distinct values, so that they conflict. */
 import type { Draws } from '../../harness/generators/index.ts'
 import type { CrdtUpdate } from '../../harness/index.ts'
 
-/** How many different elements a set may have, and entries a map. */
+/** The number of distinct set elements and map keys. */
 const FEW = 4
 
 export const drawUpdate = (type: string, id: number, draws: Draws): CrdtUpdate => {

@@ -1,9 +1,9 @@
-/** Broadcast is judged as a grow-only set of messages. Each node is told its neighbours, and may ignore them. */
+/** Maelstrom's broadcast workload, checked as a grow-only set of messages. Each node is told its neighbours, and may ignore them. */
 import type { ProgramWorkload } from '../../harness/index.ts'
 import set, { openSet } from './g-set.ts'
 import { promise } from './shared.ts'
 
-/** Whether two of all nodes are neighbours, by their numbers. */
+/** Whether the nodes with indexes `lower` and `higher` are neighbours in a cluster of `all` nodes. */
 type Topology = (lower: number, higher: number, all: number) => boolean
 
 const tree =

@@ -1,4 +1,4 @@
-/** A node answers with what it was sent. */
+/** Maelstrom's echo workload: a node must reply with the payload of the request. */
 import { z } from 'zod'
 import { stats } from '../../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'

@@ -1,4 +1,4 @@
-/** A grow-only set that converges. Half of the operations are reads, which measure when an element is on all nodes. */
+/** An eventually consistent grow-only set. Half of the operations are reads, which measure when an element reaches all nodes. */
 import { z } from 'zod'
 import { stats } from '../../checkers/run/stats.ts'
 import {
@@ -24,11 +24,15 @@ import {
 
 const read: SetCall = { f: 'read', value: null }
 
-/** @param type of the request that adds @param one its field with the element @param all the field of `read_ok` with all elements */
+/**
+ * @param type the message type of an add
+ * @param one the field of an add that holds the element
+ * @param all the field of `read_ok` that holds all elements
+ */
 export const openSet = (type: string, one: string, all: string): OpenClient => {
   const answer = z.object({ [all]: listOf(z.number()) })
   return openWith(() => async ({ f, value }, ask) => {
-    // Maelstrom takes the list as a set.
+    // Maelstrom treats the list as a set, so ignore duplicates.
     if (f === 'read') return [...new Set((await ask({ type: 'read' }, answer))[all])]
     await ask({ type, [one]: value })
     return value
@@ -46,7 +50,7 @@ export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof
     const { observe, final } = planFinalReads(level, withinMs)
     return {
       generator: iterateRandomly<number, SetCall>(stream(random.seed), 0, (draws, next) =>
-        // Even the shortest run has an add.
+        // Start with an add, so that even the shortest run has one.
         draws.int(0, 1) === 0 && next > 0 ? [read, next] : [{ f: 'add', value: next }, next + 1],
       ),
       observe,

@@ -1,6 +1,6 @@
 /**
- * Many short logs, judged by the checker `log`. As in Maelstrom, a client commits what it has polled and asks for the committed
- * offsets at each assignment, but chooses by itself where to go on.
+ * Maelstrom's kafka workload: many short logs, checked by the `log` checker. As in Maelstrom, a client commits the offsets
+ * that it has polled and fetches the committed offsets at each assignment, but it chooses its own position.
  */
 import { z } from 'zod'
 import type { Operation } from '../../checkers/core/history/history.ts'
@@ -36,13 +36,13 @@ const polled = z.object({
 })
 const committed = z.object({ offsets: z.record(z.string(), z.int()).nullable() })
 
-/** Ends the final reads of a program that invents messages without end. */
+/** Bounds the final reads, in case a program keeps returning new messages forever. */
 const LONGEST_READ_NS = milliseconds(120_000)
 
-/** Moves the offsets behind the messages that it returns. */
+/** Polls, commits, and advances `offsets` past the returned messages. */
 const poll = async (offsets: Record<string, number>, ask: Ask) => {
   const { msgs } = await ask({ type: 'poll', offsets: { ...offsets } }, polled)
-  // An empty list would claim the end of the log, and a node may lag.
+  // Drop empty lists: the checker would take one for the end of the log, but the node may just be lagging.
   const found = Object.entries(msgs ?? {}).filter(
     ([key, { length }]) => key in offsets && length > 0,
   )
@@ -53,15 +53,16 @@ const poll = async (offsets: Record<string, number>, ask: Ask) => {
 }
 
 /**
- * The checker of logs cannot tell a message that never comes from one that is late. Here it has had its time: in the end, the
- * node that acknowledged it still answers polls for its key, and has nothing more.
+ * Finds acknowledged messages that no poll returned. The `log` checker cannot tell a lost message from a late one. This
+ * checker reports it as lost if the node that acknowledged it answers its last final poll for that key with no messages at
+ * all.
  */
 const findUnseen: Checker = (history) => {
   const finalAt = findPhase(history, 'final') ?? Number.POSITIVE_INFINITY
   const sends = new Map<string, Operation>()
   const seen = new Set<string>()
   const assignments = new Map<unknown, readonly (readonly [number, number])[]>()
-  /** By node and key: the last final poll, if it has returned nothing at all. */
+  /** By node and key: the last final poll, if it was empty. */
   const emptyPolls = new Map<string, Operation | undefined>()
   for (const one of history.operations()) {
     const { f, value, node, process, time } = one.invoke

@@ -1,4 +1,7 @@
-/** The workload `register`. Unlike Maelstrom, it also checks that a compare-and-set fails only if the value differs. */
+/**
+ * The `register` workload for Maelstrom programs. Unlike Maelstrom, it also checks that a compare-and-set fails only if the
+ * value differs.
+ */
 import { z } from 'zod'
 import { errorCodes, Refused, type RegisterCall } from '../../harness/index.ts'
 import register, { planRegisters, registerOptions } from '../register.ts'
@@ -12,7 +15,7 @@ export default defineProgramWorkload({
   safe: ['read'],
   promises: promiseTable.registers,
   options: registerOptions,
-  // At Maelstrom's 5 operations per second, a short run would often lack a kind of operation.
+  // Start with one operation of each kind. At Maelstrom's 5 operations per second, a short run would often miss one.
   plan: (context) => planRegisters(context, ['write', 'cas', 'read']),
   claim: promise('linearizable', 'a linearizable key-value store'),
   open: openWith<RegisterCall>(() => async ({ f, key, value }, ask) => {

@@ -1,4 +1,4 @@
-/** A counter that converges: the last read of each node is the sum of all acknowledged adds and of some uncertain ones. */
+/** An eventually consistent counter: each node's final read must be the sum of all acknowledged adds and some indeterminate ones. */
 import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -30,7 +30,10 @@ const answer = z.object({ value: z.int() })
 const MOST_DELTA = 4
 const options = { 'settle-ms': settleOptions['settle-ms'] }
 
-/** A wrong sum is about all adds. A few early ones would point the reader to faults that have played no part. */
+/**
+ * Omits the adds from the proof of a wrong final sum. All adds contribute to it, and listing a few early ones would point
+ * the reader to unrelated faults.
+ */
 const checkCounter = (reads: 'all' | 'final'): Checker => {
   const check = counterWith({ reads })
   return (history, limits) => {
@@ -64,14 +67,14 @@ export const defineCounter = (summary: string, leastDelta: number): ProgramWorkl
     options,
     plan({ random, options, level }) {
       return {
-        // Even the shortest run has an add.
+        // Start with an add, so that even the shortest run has one.
         generator: iterateRandomly(stream(random.seed), true, (draws, isFirst) => [
           draws.int(0, 1) === 0 && !isFirst
             ? read
             : { f: 'add', value: draws.int(leastDelta, MOST_DELTA) },
           false,
         ]),
-        // A sum that is right may still become wrong, when a late retry counts twice. So the reads wait for the whole time.
+        // Wait the full settling time: a correct sum can still become wrong if a late retry is counted twice.
         final: later(
           milliseconds(options['settle-ms']),
           timeLimit(LAST_ROUND_NS, readByAll([read])),

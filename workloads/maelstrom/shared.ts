@@ -1,4 +1,4 @@
-/** What the workloads for programs share. jepsen-io/maelstrom, doc/workloads.md, specifies their messages. */
+/** Shared code for the Maelstrom workloads. Their messages are specified in jepsen-io/maelstrom, doc/workloads.md. */
 import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -21,7 +21,7 @@ import {
   type Workload,
 } from '../../harness/index.ts'
 
-/** An answer of the type `error` that proves that nothing happened. */
+/** An `error` reply with a definite code: the operation did not take effect. */
 export class Refusal extends DefiniteError {
   constructor(
     readonly code: number,
@@ -32,12 +32,13 @@ export class Refusal extends DefiniteError {
 }
 
 /**
- * Sends a request and returns its answer.
- * @throws Refusal; MalformedAnswer if the answer has another form; Error if the outcome is unknown
+ * Sends a request and returns the reply.
+ * @throws Refusal on a definite error; MalformedAnswer if the reply does not match the schema; Error if the outcome is
+ * unknown
  */
 export type Ask = <Answer>(body: Body, answer?: z.ZodType<Answer>) => Promise<Answer>
 
-/** Go writes an empty list as null. */
+/** Accepts null as an empty list, because Go encodes a nil slice as null. */
 export const listOf = <T>(item: z.ZodType<T>) =>
   z
     .array(item)
@@ -56,7 +57,7 @@ export const openWith =
     return {
       invoke: (call, signal) =>
         perform(call as C, async (body, schema) => {
-          // The operation's own timeout comes first.
+          // Double the timeout, so that the operation's own timeout fires first.
           const answer = await conversation.request(body, signal, 2 * timeoutMs)
           return readAnswer(`${body.type}_ok`, answer, schema)
         }),
@@ -107,7 +108,7 @@ export const defineProgramWorkload = <
 ): ProgramWorkload =>
   ({ ...workload, answerFields, client: 'program' }) as unknown as ProgramWorkload
 
-/** How long final reads that fail are tried again. */
+/** How long failed final reads are retried. */
 export const LAST_ROUND_NS = 4e9
 
 export const settleOptions = {
@@ -123,16 +124,19 @@ export const settleOptions = {
     type: 'flag',
     summary: 'whether final reads begin at once, and are repeated until the nodes have converged',
     default: false,
-    // A hunt needs many runs more than it needs Maelstrom's count of messages.
+    // For a hunt, more runs matter more than a message count that is comparable with Maelstrom's.
     drawn: [true],
   },
 } as const
 
-/** How long the final reads wait. Maelstrom counts the messages of this time too. */
+/** The delay before the final reads. Maelstrom's message count includes this period. */
 export const findWaitNs = (options: OptionValues<typeof settleOptions>): number =>
   options['read-early'] ? 0 : milliseconds(options['settle-ms'])
 
-/** If a run ends early or the host is too slow, nodes had no time to converge, and what they lack proves nothing. */
+/**
+ * Wraps a convergence checker. If the run ended early or the host was too slow, the nodes had no time to converge, so
+ * missing data proves nothing and the verdict is unknown. An `unexpected` value is still a violation.
+ */
 export const afterFinalReads =
   (check: Checker): Checker =>
   (history, limits) => {

@@ -1,4 +1,4 @@
-/** The workload `list-append`. */
+/** The `list-append` workload for Maelstrom programs. */
 import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -21,10 +21,10 @@ const also = {
   default: 'none',
 } as const
 
-/** A verdict on fewer reads may be chance. */
+/** With fewer reads than this, a valid run gets no hints, because the pattern may be chance. */
 const ENOUGH_READS = 20
 
-/** Weak levels allow a node to keep its data to itself, or to forget it, which is rarely what its author meant. */
+/** Hints at common mistakes. Weak levels allow a node to never replicate its data, or to drop it, which is rarely intended. */
 const listHints = (verdict: Verdict, history: History): readonly string[] => {
   const answered = [...history.operations()].filter(({ outcome }) => outcome === 'ok')
   const reads = answered
@@ -59,7 +59,7 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
   return { ...plan, checkers }
 }
 
-/** @param read what a read may return */
+/** @param read the schema of a read's result */
 export const defineTransactions = (workload: Workload, read: z.ZodType): ProgramWorkload => {
   const step = z.union(
     [

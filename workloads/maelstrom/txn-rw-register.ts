@@ -1,4 +1,7 @@
-/** The workload `rw-register`. As in Maelstrom, a transaction's write of a key follows the version that it has read. */
+/**
+ * The `rw-register` workload for Maelstrom programs. As in Maelstrom, the version order assumes that writes follow reads
+ * within a transaction.
+ */
 import { z } from 'zod'
 import type { Option } from '../../harness/index.ts'
 import rwRegister from '../rw-register.ts'

@@ -1,17 +1,17 @@
 /**
- * The calls of Jepsen's Kafka test as Maelstrom makes them: many short logs, each with a key of its own. A client polls the keys
- * of its last assignment. In the end, every client reads every log from its beginning.
+ * Generators for Maelstrom's version of Jepsen's Kafka test: many short logs, one per key. A client polls the keys of its
+ * latest assignment. At the end, every client reads every log from the beginning.
  */
 import { type Draws, milliseconds } from '../../harness/generators/index.ts'
 import type { Generator, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
 
-/** By key: an offset. */
+/** An offset for each key. */
 export type Offsets = ReadonlyMap<number, number>
 
-/** The client does not ask for committed offsets before such an assignment. */
+/** An assignment for which the client does not fetch the committed offsets. */
 export type Rewind = LogCall & { readonly isRewind: true }
 
-/** A send, or for a poll only the key that an assignment would choose. */
+/** A send if it has a message. Otherwise a poll, and the key is only used if the client needs an assignment. */
 export type Draw = readonly [key: number, message?: number]
 
 const poll: LogCall = { f: 'poll', value: [['poll', null]] }
@@ -21,7 +21,7 @@ const CALLS_PER_ASSIGNMENT = 64
 /** One in this many assignments adds the keys with messages that no poll has returned yet. */
 const CATCH_UP_ONE_IN = 3
 
-/** The offsets behind the messages that a poll has returned. */
+/** For each key, the offset after the last message that a poll returned. */
 const findNextOffsets = (polls: readonly LogPoll[]): Offsets =>
   new Map(
     polls
@@ -30,7 +30,7 @@ const findNextOffsets = (polls: readonly LogPoll[]): Offsets =>
       .map(([key, messages]) => [Number(key), messages.at(-1)![0] + 1]),
   )
 
-/** The key of an acknowledged send, and the offset behind its message. */
+/** The key of an acknowledged send, and the offset after its message. */
 export const findEnd = ([[, key, placed]]: readonly [LogSend]): readonly [number, number] => [
   key,
   (placed as readonly [number, number])[0] + 1,
@@ -41,11 +41,11 @@ export interface Exchange {
   readonly chance: Draws['stream']
   /** By thread: where its client polls next. A client has no assignment at first, nor after an error. */
   readonly positions: ReadonlyMap<number, Offsets>
-  /** The ends of the logs that no poll has read to their end. */
+  /** The end offsets of the logs that still have messages no poll has returned. */
   readonly unread: Offsets
 }
 
-/** Sends and polls without end. A failed assignment holds up no send. */
+/** Generates sends and polls forever. Sends need no assignment, so a failed assignment does not block them. */
 export const exchange = (state: Exchange): Generator<LogCall> => ({
   step(context) {
     const step = state.draws.step(context)
@@ -57,7 +57,7 @@ export const exchange = (state: Exchange): Generator<LogCall> => ({
     if (kind === 1 || (message === undefined && own === undefined)) {
       const keys = new Set([key, ...(catchUp === 1 ? state.unread.keys() : [])])
       const value = [...keys].map((one) => [one, own?.get(one) ?? 0] as const)
-      // A send that was drawn comes next, so that the messages of a key have no gaps.
+      // Keep a drawn send for the next step, so that a key's messages have no gaps.
       const draws = message === undefined ? step.next : state.draws
       return { ...step, call: { f: 'assign', value }, next: exchange({ ...state, chance, draws }) }
     }
@@ -87,23 +87,23 @@ export const exchange = (state: Exchange): Generator<LogCall> => ({
 /** A poll of hundreds of keys could time out in a correct program. */
 const KEYS_PER_POLL = 32
 
-/** The pause after a call that brought nothing. */
+/** The pause after a call that made no progress. */
 const PAUSE_NS = milliseconds(50)
 
 interface Reader {
-  /** The offsets behind the last acknowledged messages. */
+  /** For each key, the offset after the last acknowledged message. */
   readonly ends: Offsets
   readonly patienceNs: number
-  /** The keys that it has not read to their ends, each with the offset at which it goes on. */
+  /** The keys that are not fully read yet, each with the next offset to poll. */
   readonly left: readonly (readonly [key: number, offset: number])[]
-  /** How many of the first of these are assigned. */
+  /** How many keys at the front of `left` are currently assigned. */
   readonly assigned: number
-  /** When it last got a message; unknown until its first call. */
+  /** When the reader last received a message. Undefined until its first call. */
   readonly progressAt: number | undefined
   readonly nextAt: number
 }
 
-/** One client reads all logs to their ends. It gives up when it has got no message for `patienceNs`. */
+/** Makes one client read every log to its end. It gives up after `patienceNs` without a new message. */
 export const readLogs = (ends: Offsets, patienceNs: number): Generator<LogCall> => {
   const left = [...ends.keys()].map((key) => [key, 0] as const)
   return read({ ends, patienceNs, left, assigned: 0, progressAt: undefined, nextAt: 0 })
@@ -126,7 +126,7 @@ const read = (reader: Reader): Generator<LogCall> => ({
       return read({ ...reader, assigned: event.value.length })
     const got = event.type === 'ok' && event.f === 'poll' ? findNextOffsets(event.value) : undefined
     const [batch, rest] = [left.slice(0, assigned), left.slice(assigned)]
-    // The other keys get their turn, and these are tried again later.
+    // Without progress, move this batch to the back and try the other keys first.
     if (!batch.some(([key, offset]) => (got?.get(key) ?? offset) > offset))
       return read({ ...reader, left: [...rest, ...batch], assigned: 0, nextAt: time + PAUSE_NS })
     const open = batch

@@ -1,4 +1,4 @@
-/** What workloads with many short-lived keys share. */
+/** Shared options and generators for workloads with many short-lived keys. */
 import { GRACE_MS } from '../../checkers/shared/rules.ts'
 import {
   type Draws,
@@ -36,7 +36,10 @@ export const graceOption = {
   default: GRACE_MS,
 } as const
 
-/** Groups of threads make so many calls on a key, and then use a new one. @param draw gets the number of the call, from 1 */
+/**
+ * Each group of `threads` threads makes `calls` calls on a key, and then moves to a new key.
+ * @param draw generates a call; `nth` counts from 1 for each key
+ */
 export const drawPerKey = <C extends Call>(
   random: Random,
   { threads, calls }: { readonly threads: number; readonly calls: number },
@@ -55,7 +58,7 @@ export const drawPerKey = <C extends Call>(
 export const listReads = (keys: readonly Key[]) =>
   keys.map((key) => ({ f: 'read' as const, key, value: null }))
 
-/** Final reads that go on for twice the grace period, so that work which is not done by then is a violation. */
+/** Repeats the final reads for up to twice the grace period, long enough to show that unfinished work is a violation. */
 export const readUntilSettled =
   <C extends Call>(graceMs: number, isSettled: (value: never) => boolean) =>
   (keys: readonly Key[]): Generator<C> =>

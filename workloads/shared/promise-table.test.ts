@@ -1,4 +1,4 @@
-/** Every workload under every promise that it accepts, against stores that keep exactly one promise. */
+/** Runs every workload under every promise that it accepts, against stores that keep exactly one promise. */
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict, worst } from '../../checkers/core/checker.ts'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
@@ -38,7 +38,7 @@ const workloads = new Map<string, Workload>([
   ...[...catalog.programWorkloads].map(([name, one]) => [`program ${name}`, one] as const),
 ])
 
-/** By the data type of a workload, or the name of one for programs. */
+/** Keyed by the workload's client type, or by its name for Maelstrom workloads. */
 const storesByType: Readonly<Record<string, Stores>> = {
   register: registerStores,
   'read-write': registerStores,
@@ -72,7 +72,7 @@ const OPTIONS = {
   'load-ms': 0,
   compact: 2,
 }
-/** Many short keys show wrong final values; long ones are still in flux when the final reads begin. */
+/** Short-lived keys expose wrong final values. Long-lived keys are still changing when the final reads begin. */
 const OPS_PER_KEY = [12, 4, 150]
 const THREADS = 4
 const RUN_MS = 700
@@ -128,7 +128,7 @@ const record = async (workload: Workload, promise: string, store: Stores[string]
   return History.from([...history, end as HistoryEvent])
 }
 
-/** Without `stats`, which asks whether the run did enough. */
+/** Runs all checkers except `stats`, which only checks that the run had enough operations. */
 const judge = (workload: Workload, promise: string, history: History): readonly Verdict[] =>
   Object.entries(planAt(workload, promise, 1).checkers).flatMap(([name, check]) =>
     name === 'stats' ? [] : [check(history, unlimited)],
@@ -143,11 +143,11 @@ const listAccepted = (workload: Workload) =>
   consistencyModels.filter((one) => canJudge(workload, one))
 const listLevels = ({ promises = {} }: Workload) => Object.keys(promises) as ConsistencyModel[]
 
-describe.each([...workloads.keys()])('the row of %s', (name) => {
+describe.each([...workloads.keys()])('the promise table row of %s', (name) => {
   const workload = workloads.get(name)!
   const levels = listLevels(workload)
 
-  test('names each level after one of its promises, and judges no promise below a weaker one', () => {
+  test('names each level after one of its promises, and never gives a stronger promise a weaker level', () => {
     if (name !== 'commands') expect(levels).not.toEqual([])
     for (const level of levels) expect(findLevel(workload, level)).toBe(level)
     const rank = (promise: string) =>
@@ -175,7 +175,7 @@ describe.each([...workloads.keys()].filter(findStores))('%s', (name) => {
   const accepted = listAccepted(workload)
   const levels = listLevels(workload)
 
-  test('passes every promise that a store keeps, and no stronger promise passes what a weaker one fails', async () => {
+  test('accepts a store under each promise it keeps, and a violation of a weaker promise also violates stronger ones', async () => {
     for (const [seed, [kept, store]] of Object.entries(stores).entries()) {
       const strongest = accepted.find((promise) => implies(kept, promise)) ?? accepted.at(-1)!
       const history = await record(workload, strongest, store, seed)
@@ -205,7 +205,7 @@ describe.each([...workloads.keys()].filter(findStores))('%s', (name) => {
     }
   })
 
-  /** The strongest of the weaker levels; below the last level, a store that breaks every promise. */
+  /** The levels directly below `level`. Below the weakest level, the name of a store that violates it. */
   const listNextWeaker = (level: ConsistencyModel): readonly string[] => {
     const others = levels.filter((other) => other !== level && implies(level, other))
     const next = others.filter(
@@ -218,7 +218,7 @@ describe.each([...workloads.keys()].filter(findStores))('%s', (name) => {
     listNextWeaker(level).map((kept) => [level, kept] as const),
   )
 
-  test.each(pairs)('under %s fails a store that keeps only %s', async (level, kept) => {
+  test.each(pairs)('under %s rejects a store that keeps only %s', async (level, kept) => {
     for (let seed = 1; seed <= MAX_SEEDS; seed++) {
       const history = await record(workload, level, stores[kept]!, seed)
       if (isViolation(judge(workload, level, history))) return

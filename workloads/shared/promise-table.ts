@@ -1,19 +1,19 @@
 /**
- * The promise chooses the checker: this table says for every workload which promises it can judge, and at which level.
+ * For each workload, this table lists the promises that it can check and the level at which it checks each one.
  *
- * A row lists the levels that the workload tells apart, from strong to weak, each with the promises that are judged at
- * it. A promise belongs to the first level that lists it. A promise that no level lists is a usage error.
- * `promise-table.test.ts` proves that each level fails a store which the next one passes, and that no promise is
- * checked less than a weaker one.
+ * A row lists the levels that the workload can distinguish, from strong to weak, each with the promises checked at that
+ * level. A promise belongs to the first level that lists it; an unlisted promise is a usage error. `promise-table.test.ts`
+ * verifies that each level rejects a store that passes the next weaker level, and that a stronger promise is never checked
+ * less strictly than a weaker one.
  */
 import { atLeast, forbidding } from '../../checkers/shared/promises.ts'
 import type { PromiseLevels } from '../../harness/index.ts'
 
 const linearizable = atLeast('linearizable')
-/** Of single operations, strong snapshot isolation is linearizability, and its session variant is sequential. */
+/** For single operations, strong snapshot isolation equals linearizability, and its session variant equals sequential consistency. */
 const linearizableOperations = atLeast('strong-snapshot-isolation')
 const sequentialOperations = atLeast('strong-session-snapshot-isolation')
-/** Of single operations, these say only that no acknowledged write is lost. */
+/** For single operations, these promises only guarantee that no acknowledged write is lost. */
 const nothingLost = [
   'eventual',
   'read-atomic',
@@ -35,7 +35,7 @@ const registers = {
   eventual: nothingLost,
 } as const
 
-/** Without reads by predicate, repeatable read is serializability. */
+/** Without predicate reads, repeatable read is equivalent to serializability. */
 const transactions = {
   'strict-serializable': linearizable,
   'strong-session-serializable': atLeast('sequential'),
@@ -56,7 +56,7 @@ const deliveries = {
   'at-least-once': ['at-least-once', 'eventual', 'best-effort'],
 } as const
 
-/** A rule that holds for replicas which may lag, and that stronger promises add nothing to. */
+/** For invariants that hold even on lagging replicas. Stronger promises add nothing to check. */
 const invariant = {
   eventual: [
     ...atLeast('causal'),
@@ -67,7 +67,7 @@ const invariant = {
   ],
 } as const
 
-/** Only the final state is judged, so a promise about the reads before it cannot be. */
+/** These workloads only check the final state, so they cannot verify a promise about earlier reads. */
 const finalState = { eventual: ['eventual', 'best-effort'] } as const
 
 export const promiseTable = {
@@ -117,9 +117,9 @@ export const promiseTable = {
     eventual: [...atLeast('exactly-once'), 'eventual'],
     'best-effort': ['best-effort'],
   },
-  /** A message at two offsets, or a step that is done twice, is always a violation: so not `at-least-once`. */
+  /** Excludes `at-least-once`, because these checkers always report a duplicated message or step as a violation. */
   once: { 'exactly-once': [...atLeast('exactly-once'), 'eventual', 'best-effort'] },
-  /** Weaker promises allow two holders. Where the vendor promises nothing, schism shows that there are two. */
+  /** Weaker promises allow two holders. `best-effort` is accepted so that schism can demonstrate two holders in such systems. */
   lock: { 'linearizable-writes': [...atLeast('linearizable-writes'), 'best-effort'] },
   invariant,
 } as const satisfies Readonly<Record<string, PromiseLevels>>

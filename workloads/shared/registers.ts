@@ -1,4 +1,4 @@
-/** How the workloads of registers judge a level of `promiseTable.registers`, and which final reads it needs. */
+/** The checkers and final reads of the register workloads, for each level of `promiseTable.registers`. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Model } from '../../checkers/core/model.ts'
 import { implies } from '../../checkers/shared/promises.ts'
@@ -16,12 +16,12 @@ import type { promiseTable } from './promise-table.ts'
 
 export type RegisterLevel = keyof typeof promiseTable.registers
 
-/** Every level includes that the replicas converge on a value which loses no acknowledged write. */
+/** Returns the checkers for a level. Every level also requires that the replicas converge without losing an acknowledged write. */
 export const checkRegisters = (
   level: RegisterLevel,
   model: Model,
 ): Readonly<Record<string, Checker>> => {
-  // With repeated values, a level may be undecided although a stronger one holds.
+  // With repeated values, a level's checker may return unknown even though a stronger level can be shown to hold.
   const decide = (name: string, check: Checker | string) => ({
     [name]: atLevel(name, check as Checker, model),
   })
@@ -45,7 +45,7 @@ export const checkRegisters = (
   }
 }
 
-/** Which writes the final value must not be older than: all earlier ones, or those of processes that had seen it. */
+/** The order in which a write supersedes others: all writes completed before it (`realtime`), or those its process has seen. */
 const findWriteOrder = (level: RegisterLevel) =>
   implies(level, 'linearizable-writes') ? 'realtime' : 'session'
 
@@ -69,12 +69,20 @@ export const planFinalReads = <C extends RegisterCall>(
   }
 }
 
-/** The values that acknowledged writes have replaced: a replica that returns one is late, or has lost a write. */
+/**
+ * Tracks the values that acknowledged writes have overwritten. A replica that returns one is lagging or has lost a write, so
+ * the final reads retry it.
+ *
+ * When a write is invoked, the values known at that moment are recorded. If the write is acknowledged, they become
+ * overwritten. For example, if write 1 completes before write 2 is invoked, and write 2 completes, then 1 and the initial
+ * null are overwritten. If the two writes overlap, neither overwrites the other. With the order `session`, a write only
+ * overwrites values that its own process has read or written.
+ */
 class OverwrittenValues {
   private readonly byKey = new Map<Key | undefined, Set<unknown>>()
   /** The values that the next write replaces: by key, and for the order `session` also by process. */
   private readonly known = new Map<string, Set<unknown>>()
-  /** By process: the values that its open write replaces if it is acknowledged. */
+  /** By process: the values that its pending write will overwrite if it is acknowledged. */
   private readonly replacing = new Map<unknown, readonly unknown[]>()
 
   constructor(private readonly order: 'realtime' | 'session') {}

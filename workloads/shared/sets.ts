@@ -1,4 +1,4 @@
-/** How the workloads of grow-only sets judge a level of `promiseTable.set`, and how they read the set in the end. */
+/** The checker and final reads of the grow-only set workloads, for each level of `promiseTable.set`. */
 import { setWith } from '../../checkers/data-types/set/index.ts'
 import { type OrderRule, orderRules } from '../../checkers/data-types/set/order.ts'
 import { milliseconds, unordered, untilAgreed } from '../../harness/generators/index.ts'
@@ -29,7 +29,7 @@ const orders: Readonly<Record<SetLevel, readonly OrderRule[]>> = {
 export const checkSet = (level: SetLevel): Checker =>
   setWith({ linearizable: level === 'linearizable', order: orders[level] })
 
-/** Every thread reads the set until all see the same, with every acknowledged element, or the time is over. */
+/** Every thread rereads the set until all reads agree and contain every acknowledged element, or `settleMs` has passed. */
 export const planFinalReads = (
   level: SetLevel,
   settleMs: number,

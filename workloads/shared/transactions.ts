@@ -1,4 +1,4 @@
-/** How a workload that provokes one anomaly of transactions judges a promise. */
+/** Chooses the checkers for workloads that are designed to provoke one specific transactional anomaly. */
 import { findIsolationLevel } from '../../checkers/shared/promises.ts'
 import { listAppend } from '../../checkers/transactions/list-append.ts'
 import { rwRegister } from '../../checkers/transactions/rw-register.ts'

@@ -7,7 +7,7 @@ import { type Mistake, WatchServer } from './watch-server.ts'
 interface Behaviour {
   /** How long a message takes, ms. */
   readonly lagMs: number
-  /** How often every fifth message arrives. */
+  /** How many times every fifth message is delivered. */
   readonly copies: number
 }
 

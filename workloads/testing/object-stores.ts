@@ -1,4 +1,4 @@
-/** For tests: registers, sets and counters on one log of writes, of which each read sees a part. */
+/** For tests: registers, sets and counters backed by one log of writes. Each read sees a subset of the log. */
 import { type Call, type Random, Refused } from '../../harness/index.ts'
 import { LAG_MS, type Stores, toStore } from './store.ts'
 
@@ -7,18 +7,18 @@ interface Write {
   readonly value: unknown
   readonly process: number
   readonly atMs: number
-  /** What its process had seen. */
+  /** The writes that its process had seen. */
   readonly after: readonly Write[]
 }
 
 interface Behaviour {
   /** Which writes a read sees: all, a prefix of the log, a set that is closed under causality, or any set. */
   readonly sees: 'all' | 'prefix' | 'causal' | 'any'
-  /** Whether a process goes on seeing what it has read, or also what it has written. */
+  /** Whether a process keeps seeing the writes that it has read (`reads`), or its own writes as well (`writes`). */
   readonly remembers?: 'reads' | 'writes'
-  /** Writes enter the log some time after their acknowledgement: in the order of their process, or in any. */
+  /** Writes enter the log some time after they are acknowledged, either in process order or in any order. */
   readonly buffers?: 'in-order' | 'unordered'
-  /** Forgets all writes of the last part of the run. */
+  /** Drops all writes after `LOSS_MS`. */
   readonly loses?: true
 }
 
@@ -34,7 +34,7 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   nothing: { sees: 'all', loses: true },
 }
 
-/** From this time on, the store that keeps nothing forgets writes; ms. */
+/** The time at which the `nothing` store starts to drop writes. */
 const LOSS_MS = 300
 
 class Log {
@@ -85,7 +85,7 @@ class Log {
     this.flush(nowMs, process)
   }
 
-  /** Moves the old writes into the log, those of one process, and by chance those of another. */
+  /** Moves buffered writes into the log: the old ones, those of `process`, and those of one random process. */
   private flush(nowMs: number, process: number | undefined): void {
     const lucky = this.chance.int(0, 7)
     const due = this.buffered.filter(
@@ -93,7 +93,7 @@ class Log {
     )
     this.buffered = this.buffered.filter((one) => !due.includes(one))
     const isOrdered = this.behaviour.buffers === 'in-order'
-    // In any order, but not the writes of one key by one process: the later one would be lost.
+    // Only shuffle writes without a key. Reordering one process's writes to a register would lose the later one.
     const mayOvertake = !isOrdered && due.every(({ key }) => key === undefined)
     this.entries.push(...(mayOvertake ? this.chance.shuffle(due) : due))
   }

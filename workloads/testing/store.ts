@@ -1,4 +1,4 @@
-/** For tests: stores in memory that keep exactly one promise, and nothing stronger. */
+/** For tests: in-memory stores that each keep exactly one promise, and nothing stronger. */
 import type { Call, Random } from '../../harness/index.ts'
 import type { Moment, Reaction } from '../../harness/run/simulate-calls.ts'
 
@@ -14,7 +14,7 @@ export const LATENCY_MS = 10
 /** After this time, every process sees a write; ms. */
 export const LAG_MS = 150
 
-/** Returns a value or throws, after the usual latency. */
+/** Turns a function into a store that returns its result or error after `LATENCY_MS`. */
 export const toStore =
   (perform: (call: Call, process: number, nowMs: number) => unknown): Store =>
   (call, _, __, { thread, nowMs }) => {

@@ -1,24 +1,24 @@
-/** For tests: databases with one log of transactions, of which each transaction sees a part. */
+/** For tests: databases backed by one log of commits. Each transaction sees a subset of the log. */
 import { type Call, DefiniteError, type Random } from '../../harness/index.ts'
 import { LAG_MS, LATENCY_MS, type Stores, toStore } from './store.ts'
 
 interface Commit {
   readonly writes: readonly (readonly [key: unknown, value: unknown])[]
   readonly atMs: number
-  /** The commits that a transaction must see with this one. */
+  /** A transaction that sees this commit must also see these. */
   readonly after: readonly Commit[]
 }
 
 interface Behaviour {
   /** Which commits a transaction sees: a prefix of the log, a set that is closed under causality, or any set. */
   readonly sees: 'prefix' | 'causal' | 'any'
-  /** Which ones it may miss: none, those that were not acknowledged when it began, or all recent ones. */
+  /** Which commits it may miss: none, those not yet acknowledged when it began, or all recent ones. */
   readonly misses: 'nothing' | 'concurrent' | 'recent'
-  /** A transaction that writes: sees everything, or aborts if it misses a write to one of its keys. */
+  /** A writing transaction either sees every commit (`serial`), or aborts on a write-write conflict (`first-wins`). */
   readonly writers?: 'serial' | 'first-wins'
   /** A process sees all that it has seen or written before. */
   readonly hasSessions?: true
-  /** Each read sees more commits than the one before, or any others. */
+  /** Each read gets a new view: a superset of the previous one (`grows`), or an unrelated one (`changes`). */
   readonly eachRead?: 'grows' | 'changes'
   /** Some transactions abort and leave their writes behind. */
   readonly isDirty?: true
@@ -52,7 +52,7 @@ interface Request {
   readonly process: number
   readonly nowMs: number
   readonly isWriter: boolean
-  /** Lists that it reads after appending to them: it must see all their elements. */
+  /** The keys whose writes must all be visible, such as lists that the transaction reads after appending to them. */
   readonly wholeKeys?: readonly unknown[]
 }
 

@@ -1,4 +1,4 @@
-/** For tests: a watch server in memory, correct or with a mistake of a real system. */
+/** For tests: an in-memory watch server, either correct or with a bug seen in a real system. */
 import type { WatchCall, WatchedChange, WatchNotice } from '../../harness/index.ts'
 import type { Reaction } from '../../harness/run/simulate-calls.ts'
 
@@ -16,7 +16,7 @@ export class WatchServer {
   private readonly keys = new Set<string>()
   private revision = 1
   private compacted = 0
-  /** By client: the first revision that its watch reports next. */
+  /** The open watch of each client. `next` is the next revision to report. */
   private readonly watches = new Map<number, { start: number; next: number; calls: number }>()
 
   constructor(private readonly mistake?: Mistake) {}

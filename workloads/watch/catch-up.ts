@@ -1,27 +1,27 @@
 /**
- * The end of a run. Every thread opens a watch from the first revision on. When all watches are open, every thread writes once
- * and follows its watch until it has reported these last writes, or until the time is over.
+ * The final phase of the watch workload. Every thread opens a watch from the first revision. Once all watches are open,
+ * every thread writes once, and follows its watch until it has reported all of these writes or time runs out.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step, WatchCall } from '../../harness/index.ts'
 import { openWatch, PAUSE_NS, positionAfter, type WatchHabits } from './watcher.ts'
 
 interface Habits extends WatchHabits {
-  /** How long all this may take, ns. */
+  /** The time limit of the whole phase. */
   readonly withinNs: number
 }
 
 interface State {
-  /** When the time is over; unknown until the first step. */
+  /** The deadline, which is set at the first step. */
   readonly end?: number
   /** By thread: the next revision of its open watch. */
   readonly positions: ReadonlyMap<number, number>
-  /** Threads whose watch must be opened again, and from where. */
+  /** By thread: the revision from which to reopen its watch. */
   readonly starts: ReadonlyMap<number, number>
   readonly written: ReadonlySet<number>
-  /** The revision of the last of these writes. */
+  /** The highest revision of the final writes. */
   readonly last: number
-  /** When the next call begins, ns: after an error, some time later. */
+  /** The earliest time of the next call, in ns. An error delays it. */
   readonly at: number
 }
 
@@ -67,7 +67,7 @@ export class CatchUp implements Generator<WatchCall> {
             last: Math.max(last, (type === 'ok' && value.revision) || 0),
           })
         : this
-    // An error ends the client, and with it the watch.
+    // An error closes the client, and its watch with it.
     if (type !== 'ok') return updated.reopen(thread).with({ at: time + PAUSE_NS })
     if (f !== 'watch') return updated
     if (value.compacted !== undefined) return updated.reopen(thread, value.compacted)
@@ -80,7 +80,7 @@ export class CatchUp implements Generator<WatchCall> {
     const { forMs, withinNs, progress } = this.habits
     const position = positions.get(thread)
     if (position === undefined) return openWatch(starts.get(thread) ?? 1, { forMs, progress })
-    // A node that cannot open a watch must not hold up the others for ever.
+    // Write after a fifth of the time at the latest, so that a node that cannot open a watch does not block the others.
     const mayWrite = positions.size === threads.length || time > end - 0.8 * withinNs
     if (!written.has(thread))
       return mayWrite

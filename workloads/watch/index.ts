@@ -1,10 +1,11 @@
 /**
- * Watches: some threads write, the others watch all keys at their own node. A watch stays open for a random time, over many
- * short calls, so that it can live through a fault. The next one starts in the past, now or in the future. In the end, every
- * thread opens a new watch from the first revision on, writes once, and follows its watch until it has reported all of this.
+ * Some threads write, and the others watch all keys at their own node. A watch stays open for a random time, across many
+ * short calls, so that it can span a fault. The next watch starts at a past, current or future revision. At the end, every
+ * thread opens a new watch from the first revision, writes once, and follows the watch until it has reported all of these
+ * writes.
  *
- * A system that does not lose its changes (model `eventual` or stronger) must report them all; one with linearizable reads
- * must also return what was reported before.
+ * A system that promises `eventual` or stronger must report every change. With linearizable reads, a read must also reflect
+ * every change that a watch has already reported.
  */
 
 import { type WatchPromise, watchWith } from '../../checkers/data-types/watch/index.ts'
@@ -97,7 +98,7 @@ export default defineWorkload({
         [[writers, writer]],
         reserve(watchers.slice(1), watchers[0]?.[1] ?? writer),
       ),
-      // The last writes may begin after a fifth of this time, and more than the grace period must follow them.
+      // The final writes may start a fifth of the way into this time, and more than the grace period must remain after them.
       final: CatchUp.start({ ...habits, withinNs: milliseconds(1.6 * graceMs) }),
       checkers: {
         watch: watchWith({ promise: checked[level], graceMs }),
@@ -107,7 +108,7 @@ export default defineWorkload({
   },
 })
 
-/** The part of the threads that write. */
+/** The fraction of threads that write. */
 const WRITERS = 0.4
 
 const checked: Readonly<Record<keyof typeof promiseTable.watch, WatchPromise>> = {

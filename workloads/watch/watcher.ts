@@ -1,7 +1,7 @@
 /**
- * One thread that watches. It follows a watch for a random number of calls and then opens another one. After an error it goes
- * on from the next revision, or starts over from the first one. When the system has discarded that one, it goes on from the
- * first one that is left, or from a read.
+ * Generates the calls of one watching thread. It follows a watch for a random number of calls, and then opens another. After
+ * an error, it either resumes at the next revision or starts over from revision 1. If the requested revision has been
+ * compacted, it resumes at the oldest remaining revision, or reads the current revision and resumes after it.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { Draws, milliseconds, type Stream } from '../../harness/generators/index.ts'
@@ -14,11 +14,11 @@ export interface WatchHabits {
   readonly progress: boolean
 }
 
-/** Number of calls of one watch. */
+/** The range for the number of calls per watch. */
 const CALLS = { least: 5, most: 60 }
-/** How far in the future a watch may start: often after more changes than clients make during a fault. */
+/** How many revisions ahead a watch may start. This is often more than clients write during a fault. */
 const FUTURE = 40_000
-/** How far in the past. */
+/** How many revisions back a watch may start. */
 const PAST = 500
 
 interface State {
@@ -27,11 +27,11 @@ interface State {
   readonly next: { readonly from: number | null } | 'follow' | 'read'
   /** The newest revision that this thread has seen. */
   readonly newest: number
-  /** Where to go on after an error; null: from now on. */
+  /** The revision at which to resume after an error; null means the current one. */
   readonly resume: number | null
-  /** Calls that are left of this watch. */
+  /** The number of calls left for this watch. */
   readonly left: number
-  /** When the next call begins, ns: after an error, some time later. */
+  /** The earliest time of the next call, in ns. An error delays it. */
   readonly at: number
 }
 
@@ -98,7 +98,7 @@ export class Watcher implements Generator<WatchCall> {
       (most, [revision]) => Math.max(most, revision),
       newest,
     )
-    // A watch from now on tells the revision at which it began.
+    // A watch opened at the current revision reveals that revision.
     const isFromNow = typeof next === 'object' && next.from === null
     const after = { newest: isFromNow ? Math.max(seen, position - 1) : seen, resume: position }
     if (left > 0) return { ...after, next: 'follow', left: left - 1 }
@@ -112,7 +112,7 @@ export class Watcher implements Generator<WatchCall> {
   }
 }
 
-/** @param from null: from now on */
+/** @param from the first revision to report; null means the current one */
 export const openWatch = (from: number | null, { forMs, progress }: WatchHabits): WatchCall => ({
   f: 'watch',
   value: { from, forMs, ...(progress ? { progress } : {}) },

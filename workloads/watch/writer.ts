@@ -1,17 +1,17 @@
-/** The threads that write: small transactions, and now and then the compaction of the history before a delete. */
+/** Generates the writers' calls: small transactions, and an occasional compaction up to the revision of a delete. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { Draws, type Stream } from '../../harness/generators/index.ts'
 import type { Context, Generator, Step, WatchCall, WatchedChange } from '../../harness/index.ts'
 
-/** Most keys of one transaction. */
+/** The maximum number of keys in one transaction. */
 const WIDTH = 3
 
 export interface WriterHabits {
   /** Number of keys. */
   readonly keys: number
-  /** One change of so many is a delete; 0: none. */
+  /** One in this many changes is a delete; 0 disables deletes. */
   readonly deleteEvery: number
-  /** How long writers make logs grow after each transaction, ms. */
+  /** How long a writer generates background load after each transaction, to grow the system's log. */
   readonly loadMs: number
   /** Transactions between two compactions; 0: none. */
   readonly compactEvery: number
@@ -23,7 +23,7 @@ interface State {
   readonly count: number
   readonly value: number
   readonly next: 'write' | 'load' | 'compact'
-  /** Where to compact next, and where that was done last: at an acknowledged delete, or at any write if there are none. */
+  /** The next and the previous compaction revision. Each is an acknowledged delete, or any write if deletes are disabled. */
   readonly target: number
   readonly compacted: number
 }
@@ -76,10 +76,10 @@ export class Writer implements Generator<WatchCall> {
   }
 }
 
-/** a, b, c, … */
+/** Names the keys a, b, c, … */
 const nameKey = (nth: number): string => (nth + 10).toString(36)
 
-/** Changes of different keys, each to a new value or to null. */
+/** Draws changes to distinct keys. Each sets a new value, or null for a delete. */
 const drawChanges = (
   draws: Draws,
   value: number,
