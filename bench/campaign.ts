@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- campaign [SYSTEM BUG]`: runs until the first violation, for a campaign's choice of seeds and for random ones,
- * in twenty repetitions that each start without knowledge.
+ * `npm run bench -- campaign [SYSTEM BUG]`: counts the runs until the first violation, with a campaign's choice of seeds and
+ * with random seeds. Each of the twenty repetitions starts with nothing learned.
  */
 
 import { loadCatalog } from '../harness/catalog.ts'

@@ -1,8 +1,8 @@
 /**
- * What checkers cost: `npm run bench -- checkers [MOST OPERATIONS] [CHECKER…]`.
+ * Times the checkers: `npm run bench -- checkers [MOST OPERATIONS] [CHECKER…]`.
  *
- * `cpu ms` is the median processor time of five rounds in a warm process, the history loaded already. The baseline, in the
- * same run, is the least that any checker must do: to read the type, process and value of each event once.
+ * `cpu ms` is the median CPU time of five rounds in a warm process, excluding loading. The baseline, measured in the same
+ * run, is the minimum work of any checker: one scan of each event's type, process and value.
  */
 
 import { unlimited } from '../checkers/core/checker.ts'

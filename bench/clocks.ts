@@ -1,7 +1,7 @@
 /**
- * What a shifted clock costs: commands a second of one Redis server, asked by redis-benchmark on another node,
- * with its clock shifted and without, turn about in one run; the ratio is the median of the rounds'. Then
- * what it costs the controller to look for new processes. `npm run bench -- clocks`
+ * `npm run bench -- clocks`: measures the overhead of shifting a clock. redis-benchmark loads one Redis server from another
+ * node, alternately with and without a shift; the ratio is the median over all rounds. Also measures the CPU time that the
+ * controller spends watching for new processes.
  */
 import { setTimeout } from 'node:timers/promises'
 import { loadCatalog } from '../harness/catalog.ts'
@@ -13,7 +13,7 @@ const ROUNDS = 15
 const WATCHED_MS = 5000
 const anHour = { kind: 'jump', ms: 3_600_000 } as const
 
-/** GETs a second, over 50 connections; `pipeline` commands are sent at a time. */
+/** GETs per second over 50 connections, with `pipeline` commands sent at a time. */
 const throughput = async (cluster: RunningCluster, pipeline: number): Promise<number> => {
   const { address } = cluster.nodes.find(({ name }) => name === 'r1')!
   const count = 20_000 * (pipeline === 1 ? 1 : 10)
@@ -27,7 +27,7 @@ const throughput = async (cluster: RunningCluster, pipeline: number): Promise<nu
   return Number(rate)
 }
 
-/** Processor time of this process for each second that passes, in percent of a core. */
+/** The CPU usage of this process, in percent of one core. */
 const busyPercent = async (): Promise<number> => {
   const cpuSeconds = startCpuClock()
   await setTimeout(WATCHED_MS)

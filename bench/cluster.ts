@@ -6,7 +6,7 @@ import type { System } from '../harness/plugin/system.ts'
 
 export const never: AbortSignal = new AbortController().signal
 
-/** Runs some work on a cluster that serves, and removes the cluster. `needs`: what each fault asks of it. */
+/** Starts a cluster, runs `work` once it is ready, and removes it. `needs` lists the abilities that each fault requires. */
 export const withCluster = async (
   systemName: string,
   system: System,

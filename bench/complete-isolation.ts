@@ -1,9 +1,11 @@
 /**
- * Times the complete check of register transactions, valid and with a violation that needs four cases. Each row runs in a
- * process of its own. Seconds are those of the processor, without reading a file: the first check of a process, and the best of four.
+ * Times the complete isolation checker on register transactions: valid histories, histories with lagging reads, and
+ * histories with a violation whose proof needs four cases. Each row runs in its own process. Times are CPU seconds,
+ * excluding loading, for the first check and for the best of four.
  *
- * `npm run bench -- complete-isolation [MOST] [PEER]` (1,000,000). PEER is a module that exports `transactionsOf(events)`
- * and `decide(transactions, level)`, which returns `{ holds }`. It gets the same histories, up to 100,000 transactions.
+ * `npm run bench -- complete-isolation [MOST] [PEER]`. MOST is the maximum number of transactions (default 1,000,000). PEER
+ * is another checker to compare with, on up to 100,000 transactions: a module that exports `transactionsOf(events)` and
+ * `decide(transactions, level)`, which returns `{ holds }`.
  */
 import { resolve } from 'node:path'
 import { unlimited } from '../checkers/core/checker.ts'

@@ -1,11 +1,11 @@
 /**
- * How long faults take from the request until they are installed, on an etcd of five members: the median and
- * the slowest of twenty injections each, planned from seeds as a run plans them and healed in between. Roles
- * are resolved within the time, by asking the system who leads.
+ * Measures how long each fault takes to inject on a five-member etcd: the median and the maximum of twenty injections.
+ * Faults are planned from seeds, as in a run, and healed after each injection. The time includes asking the system for its
+ * leader.
  *
  *   npm run bench -- faults [--write] [FAULT...]
  *
- * `--write` keeps the medians for the table in docs/faults.md (`npx tsx scripts/docs.ts`).
+ * `--write` saves the medians for the table in docs/faults.md (`npx tsx scripts/docs.ts`).
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -43,7 +43,7 @@ const main = async (): Promise<void> => {
   })
 }
 
-/** Renews the medians of these faults, ms, and leaves the others'. */
+/** Updates the saved medians (ms) of the measured faults, and keeps the other entries. */
 const keep = (rows: readonly (readonly (number | string)[])[]): void => {
   const file = join(process.cwd(), 'docs', 'fault-latency.json')
   const before = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {}
@@ -58,7 +58,7 @@ const keep = (rows: readonly (readonly (number | string)[])[]): void => {
 const plansOf = (fault: Fault, topology: Topology): readonly Json[] =>
   Array.from({ length: ROUNDS }, (_, round) => fault.plan(topology, random(round), round))
 
-/** What the plans of a fault need. */
+/** The abilities that a fault and its generated plans require. */
 const needsOf = (fault: Fault, topology: Topology): Fault['needs'] => [
   ...fault.needs,
   ...plansOf(fault, topology).flatMap((plan) => fault.needsFor?.(plan) ?? []),

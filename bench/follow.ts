@@ -1,6 +1,6 @@
 /**
- * What `--stop-on-violation` costs a run in real time: processor time, and the delay of a thread that appends events as
- * the clients do. `npm run bench -- follow [EVENTS AT THE START] [SECONDS]`
+ * Measures the overhead of `--stop-on-violation` in a real-time run: CPU time, and the event loop delay of the thread that
+ * appends events. `npm run bench -- follow [EVENTS AT THE START] [SECONDS]`
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

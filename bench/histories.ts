@@ -1,7 +1,7 @@
-/** Histories of clients at work on a service that answers correctly: what checkers are timed on. */
+/** Generates the histories on which checkers are timed, by simulating clients of a correct service. */
 import type { Call, EventInput } from '../checkers/core/history/history.ts'
 
-/** Whole numbers below a limit; a seed gives the same ones every time. */
+/** Returns a random integer below a limit. The same seed gives the same sequence. */
 export type Random = (below: number) => number
 
 export const randomOf = (seed: number): Random => {
@@ -15,19 +15,19 @@ export const randomOf = (seed: number): Random => {
 export interface Service {
   /** Chooses the next operation of a client. */
   draw(client: number): Call
-  /** Lets an operation take effect. */
+  /** Applies an operation and returns its completion. */
   perform(call: Call, client: number): { readonly type: 'ok' | 'fail'; readonly value: unknown }
 }
 
 export interface Load {
   readonly operations: number
   readonly clients: number
-  /** How many of a thousand operations end without an answer. */
+  /** The number of indeterminate operations per thousand. */
   readonly unknownPerMille?: number
   readonly seed?: number
 }
 
-/** Calls a function with every event. Operations take effect at a random moment between invocation and completion. */
+/** Passes each event to `emit`. An operation takes effect at a random moment between its invocation and its completion. */
 export const simulate = (
   { operations, clients, unknownPerMille = 0, seed = 7 }: Load,
   serviceOf: (random: Random) => Service,
@@ -62,13 +62,13 @@ export const simulate = (
 
 interface Registers {
   readonly keys: number
-  /** How many values are written again and again; every value is written once if absent. */
+  /** The number of distinct values to write. If absent, written values are unique. */
   readonly values?: number
-  /** How many writes a client's replica may lag behind; clients read one copy if absent. */
+  /** How many writes a client's replica may lag behind. If absent, all clients read a single copy. */
   readonly lag?: number
 }
 
-/** Registers that clients read and write; those of one copy also compare and set. */
+/** Read/write registers. Without `lag`, clients also use compare-and-set. */
 export const registers =
   ({ keys, values, lag }: Registers) =>
   (random: Random): Service => {

@@ -1,6 +1,6 @@
 /**
- * What the controller itself costs: completed operations a second with a client that does nothing, the
- * history written to disk as in a run, against the same calls in a bare loop over the same clients.
+ * Measures the controller's overhead: operations per second with a no-op client, while the history is written to disk as in
+ * a real run. The baseline calls the same client in a bare loop.
  *
  *   npm run bench -- interpreter
  */

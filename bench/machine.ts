@@ -1,6 +1,6 @@
 /**
- * The deterministic machine with three etcd nodes: the time until the first operation, the cost of a busy virtual second, and the
- * speed of minimizing. It uses an empty cache of its own, and takes three to ten minutes.
+ * Benchmarks the deterministic virtual machine with three etcd nodes: the time to the first operation, the CPU time per busy
+ * virtual second, and the speed of minimization. Starts with its own empty cache, and takes three to ten minutes.
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ await withTempFolder(async (folder) => {
       reject: false,
       env: { XDG_CACHE_HOME: folder, NO_COLOR: '1' },
     })
-  /** Ends the run when its history contains the first operation. */
+  /** Starts a run and returns the seconds until its history contains the first invocation. */
   const measureStartS = async (): Promise<number> => {
     rmSync(store, { recursive: true, force: true })
     const begun = monotonicMs()

@@ -1,11 +1,11 @@
-/** What benchmarks share: processor time, medians, columns, and a process of its own for what memory is measured of. */
+/** Helpers for benchmarks: CPU timers, medians, tables, and child processes for measuring memory. */
 import { execFileSync } from 'node:child_process'
 import { closeSync, openSync, writeSync } from 'node:fs'
 
 export const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)]!
 
-/** Processor time of this process from now on, s: other programs on the machine change it less than the time on the wall. */
+/** Returns a function that reports the CPU seconds used since this call. Other load affects CPU time less than wall-clock time. */
 export const startCpuClock = (): (() => number) => {
   const before = process.cpuUsage()
   return () => {
@@ -14,18 +14,17 @@ export const startCpuClock = (): (() => number) => {
   }
 }
 
-/** Does some work with its processor time. */
 export const timed = <T>(work: () => T): readonly [cpuSeconds: number, result: T] => {
   const cpuSeconds = startCpuClock()
   const result = work()
   return [cpuSeconds(), result]
 }
 
-/** The processor time of several rounds of the same work, s. */
+/** Runs `work` several times and returns the CPU seconds of each round. */
 export const repeated = (rounds: number, work: () => unknown): readonly number[] =>
   Array.from({ length: rounds }, () => timed(work)[0])
 
-/** Runs a benchmark's own file again and returns the JSON it prints, so that memory is that of one measurement. */
+/** Runs a benchmark file in a new process, so that peak memory reflects one measurement. Returns the JSON that it prints. */
 export const runApart = <T>(file: string, ...args: readonly string[]): T =>
   JSON.parse(
     execFileSync(process.execPath, [...process.execArgv, file, ...args], { encoding: 'utf8' }),
@@ -45,7 +44,7 @@ export const writeLines = (path: string, fill: (write: (line: string) => void) =
   closeSync(file)
 }
 
-/** Rows under their headings, right-aligned; whole numbers from 100 on, else three digits. */
+/** Formats a right-aligned table. Fractions below 100 get three significant digits; other numbers are printed as integers. */
 export const table = (
   headings: readonly string[],
   rows: readonly (readonly (number | string)[])[],

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 
 const folder = join(import.meta.dirname, '../corpus/planted-bugs')
 
-test('every planted bug still fits the code', () => {
+test('the patch of every planted bug still applies', () => {
   const patches = readdirSync(folder).map((file) => join(folder, file))
   expect(patches.length).toBeGreaterThan(40)
   for (const patch of patches)

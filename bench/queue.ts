@@ -51,7 +51,7 @@ try {
   console.log('300 runs, one worker killed, Redis restarted: 300 results, each once, nothing left')
 
   await startWorkers(4)
-  // Workers live long, so their first command, in which they compile their code, is shown apart.
+  // Workers are long-lived, so their first command, which includes warm-up, is reported separately.
   console.log(
     `first command of the workers: ${(await hunt(RUNS, '--queue', queue.address)).toFixed(1)} runs/s`,
   )

@@ -1,8 +1,8 @@
 /**
- * What `schism serve` and `schism runs` cost with thousands of runs: the first table without an index, with one,
- * and while it serves, against reading every run's files each time. `npm run bench -- serve [RUNS]`
+ * `npm run bench -- serve [RUNS]`: times `schism serve` and `schism runs` on thousands of runs. Measures how long listing
+ * the runs takes without an index, with an index on disk, and in a running server. The baseline reads every run's files.
  *
- * The files of one stored run are the measure of the others; medians of several rounds.
+ * All runs are copies of one recorded run. Results are medians of several rounds.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -54,7 +54,7 @@ const main = async (): Promise<void> => {
   }
 }
 
-/** Wall-clock and processor time of one thing, ms. */
+/** Wall-clock time and CPU time, in ms. */
 interface Took {
   readonly ms: number
   readonly cpuMs: number
@@ -73,7 +73,7 @@ const measure = async (what: () => unknown): Promise<Took> => {
   }
 }
 
-/** From the start of a server to the answer that the page's first table is made of. */
+/** Starts a server and fetches the data for the page's first table. */
 const firstAnswer = async (store: string): Promise<void> => {
   const index = new RunIndex(store)
   const budget = { timeoutMs: 60_000, memoryBytes: 1e9 }
@@ -86,7 +86,7 @@ const firstAnswer = async (store: string): Promise<void> => {
   await served.close()
 }
 
-/** Runs as a nightly job leaves them: the two files that a table needs, those of a recorded run, and a history. */
+/** Fills the store with copies of a recorded run: the two files that the table needs, and an empty history. */
 const generate = (store: string, runs: number): void => {
   const recorded = join(process.cwd(), 'corpus', 'histories', 'recorded', 'redis-sentinel-set')
   const [run, verdict] = [files.run, files.verdict].map((name) =>

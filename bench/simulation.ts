@@ -1,12 +1,11 @@
 /**
- * How fast the simulation is: simulated seconds a second of one processor, for Raft with five nodes and ten
- * clients at several rates, and runs a minute for the trials of a default hunt, which draw their own. Each
- * stands beside the least that it could take: a bare event loop of as many steps, which do nothing.
+ * Measures the speed of the simulation: simulated seconds per CPU second for Raft with five nodes and ten clients at several
+ * rates, and runs per minute for a default hunt. The baseline is a bare event loop with the same number of empty steps.
  *
  *   npm run bench -- simulation
  *
- * Processor time of this process, since other work on the machine must not count: drawing, starting the
- * cluster, the run and its final reads, and judging. The median of the rounds, after one to get warm.
+ * Uses CPU time, so that other load on the machine does not count. The time covers planning, cluster start-up, the run, its
+ * final reads and checking. Results are medians of several rounds, after one warm-up round.
  */
 import { loadCatalog } from '../harness/catalog.ts'
 import { Scheduler } from '../harness/cluster/sim/scheduler.ts'
@@ -16,16 +15,16 @@ import { runInMemory, type SimulatedRun } from '../harness/run/simulate.ts'
 import { median, startCpuClock, table } from './measure.ts'
 
 const SYSTEM = 'raft'
-/** Operations a second: hunts draw 30, 100 or 300, and `schism test` asks for 200 unless told otherwise. */
+/** Operations per second. Hunts choose 30, 100 or 300, and `schism test` defaults to 200. */
 const RATES = [30, 100, 200]
 const ROUNDS = 5
-/** Simulated, s. */
+/** In simulated seconds. */
 const RUN_S = 60
 const HUNT_S = 10
-/** Runs and trials of a round. */
+/** Per round. */
 const RUNS = 6
 const TRIALS = 60
-/** Messages and timers of a bare loop that are under way at a time: about as many as in a run. */
+/** The number of pending events in the bare loop, about the same as in a real run. */
 const WAITING = 30
 
 const catalog = await loadCatalog()
@@ -46,7 +45,7 @@ const main = async (): Promise<void> => {
   console.log(`\n${table(['hunt', 'runs a minute a core', ...SHARED], [[SYSTEM, ...row]])}`)
 }
 
-/** What all rows end with. */
+/** The columns that both tables share. */
 const SHARED = ['steps a simulated second', 'µs a step', 'bare loop µs a step', 'ratio']
 
 interface Round {
@@ -55,7 +54,7 @@ interface Round {
   readonly steps: number
 }
 
-/** Rounds of so many trials, seeds from 1 up; the first only warms up. */
+/** Times rounds of `trials` runs with consecutive seeds, and discards the first round as warm-up. */
 const measured = async (
   trial: (seed: number) => Promise<SimulatedRun>,
   trials: number,
@@ -85,7 +84,7 @@ const rowOf = async (
   return [median(rounds.map(speed)), rate, stepUs, bareUs, stepUs / bareUs]
 }
 
-/** Quiet runs without faults. */
+/** A run at a fixed rate, without faults. */
 const steady = (rate: number, seed: number): Promise<SimulatedRun> =>
   runInMemory(
     planRun(
@@ -106,7 +105,7 @@ const steady = (rate: number, seed: number): Promise<SimulatedRun> =>
     catalog,
   )
 
-/** What a step costs when nothing happens in it. */
+/** The cost of an empty scheduler step, in µs. */
 const bareStepUs = async (steps: number): Promise<number> => {
   const rounds: number[] = []
   for (let round = 0; round < ROUNDS; round++) rounds.push(await bareLoopUs(steps))

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- start-up [FOLDER]`: whole processes, as a user starts them, against a bare start of Node. FOLDER has
- * Porcupine's logs of etcd; absent: those in the corpus. The commands take turns, so a busy machine slows all alike.
+ * `npm run bench -- start-up [FOLDER]`: times whole commands, and compares them with a bare start of Node. FOLDER contains
+ * Porcupine's etcd logs (default: those in the corpus). The commands take turns, so that a busy machine slows all of them
+ * equally.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
@@ -13,7 +14,7 @@ const ROUNDS = 9
 interface Case {
   readonly name: string
   readonly argv: readonly string[]
-  /** How many times as long as `node -e 0` it may take. */
+  /** The target time, as a multiple of the time of `node -e 0`. */
   readonly goal?: number
 }
 
@@ -53,7 +54,7 @@ const cases: readonly Case[] = [
   { name: 'test, simulated second', argv: [bin, 'test', ...simulation, '--store', folder] },
 ]
 
-/** Node does not tell the processor time of a child, so the shell measures. */
+/** Node does not report the CPU time of a child process, so this uses the shell's `time`. */
 const measure = ({ name, argv }: Case) => {
   const script = 'TIMEFORMAT="%R %U %S"; time "$@" >/dev/null 2>&1'
   const { status, stderr } = spawnSync('bash', ['-c', script, '-', process.execPath, ...argv], {

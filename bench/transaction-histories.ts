@@ -1,9 +1,15 @@
 /**
- * Transactional histories as Elle's generator and a database would make them: twenty clients, transactions of one to
- * four micro-operations on ten live keys of which some are used far more often, 256 writes a key, 2 % failed and
- * 0.5 % unknown. The database is serializable, gives snapshot isolation, does without concurrency control, reads
- * from copies that lag behind, or is serializable and in order for every client, but whoever only reads may see an earlier
- * moment: then nearly all transactions are one component (as in Elle's `huge-scc.edn`).
+ * Simulates transactional histories with a workload like Elle's: twenty clients, one to four micro-operations per
+ * transaction, ten active keys with skewed access, and 256 writes per key. 2 % of transactions fail, and 0.5 % are
+ * indeterminate.
+ *
+ * The databases:
+ * - `serializable`: each transaction runs atomically on the latest state;
+ * - `snapshot`: snapshot isolation;
+ * - `none`: no concurrency control;
+ * - `lagging`: reads go to lagging replicas;
+ * - `stale`: serializable in session order, but read-only transactions may see an old snapshot. Nearly all transactions then
+ *   form one strongly connected component, as in Elle's `huge-scc.edn`.
  */
 import type { EventInput } from '../checkers/core/history/history.ts'
 import { randomOf } from './histories.ts'
@@ -17,7 +23,7 @@ const WRITES_PER_KEY = 256
 const MOST_STEPS = 4
 const FAILED_PER_MILLE = 20
 const UNKNOWN_PER_MILLE = 5
-/** How many elements a copy that lags, or transactions an earlier moment, is behind at most. */
+/** The limit on lag: in list elements for `lagging`, and in commits for `stale`. */
 const LAG = 16
 
 type Step = readonly [f: string, key: number, value: unknown]
@@ -26,14 +32,14 @@ interface Running {
   readonly process: number
   readonly steps: readonly Step[]
   readonly done: Step[]
-  /** The moment that it reads, for databases with snapshots. */
+  /** The logical time at which the transaction began, which is its snapshot under snapshot isolation. */
   readonly begun: number
-  /** What the appends of a database without control begin with. */
+  /** The lists that the transaction has read. Without concurrency control, an append may build on such a stale copy. */
   readonly copies: Map<number, readonly number[]>
   outcome: 'ok' | 'fail' | 'info' | undefined
 }
 
-/** Calls a function with every event of a history of so many transactions. */
+/** Simulates the given number of transactions, and passes each event to `emit`. */
 export const run = (
   database: Database,
   model: Model,
@@ -51,13 +57,13 @@ class Simulation {
   private readonly names = Array.from({ length: CLIENTS }, (_, client) => client)
   private readonly live = Array.from({ length: KEYS }, (_, key) => ({ key, written: 0 }))
   private nextKey = KEYS
-  /** The elements of each key with the moments at which they were committed. */
+  /** The elements of each key, with their logical commit times. */
   private readonly elements = new Map<
     number,
     { readonly values: number[]; readonly at: number[] }
   >()
   private moment = 0
-  /** The last moment that each client has seen. */
+  /** The latest logical time that each client has seen. */
   private readonly seen = new Int32Array(CLIENTS)
   private time = 0
 
@@ -71,7 +77,7 @@ class Simulation {
     return this.clients.some((client) => client !== undefined)
   }
 
-  /** Lets one client do its next thing; whether it began a transaction. */
+  /** Advances a random client by one step. Returns whether it began a transaction. */
   step(mayBegin: boolean): boolean {
     const client = this.random(CLIENTS)
     this.time += 1000 + this.random(100_000)
@@ -126,7 +132,7 @@ class Simulation {
     this.emit({ type, process, time: this.time, f: 'txn', value })
   }
 
-  /** All at once; false when another transaction came before. */
+  /** Runs all micro-operations atomically. Returns false on a write-write conflict under snapshot isolation. */
   private commit(client: number, running: Running): boolean {
     const isWrite = ([f]: Step): boolean => f !== 'r'
     const written = running.steps.filter(isWrite).map(([, key]) => key)
@@ -163,7 +169,7 @@ class Simulation {
     }
   }
 
-  /** What a transaction sees of a key: what was committed by a moment, and what it wrote itself. */
+  /** Reads a key as of `moment`, including the transaction's own writes. */
   private read(key: number, moment: number): unknown {
     const known = this.elements.get(key)
     if (known === undefined) return null
@@ -176,7 +182,7 @@ class Simulation {
     return length === 0 ? null : values[length - 1]
   }
 
-  /** One micro-operation of a database without control: an append writes a copy that may be old by then. */
+  /** Runs one micro-operation without concurrency control. An append may build on a stale copy, which loses updates. */
   private bare({ copies }: Running, [f, key, value]: Step): Step {
     const known = this.elements.get(key)?.values ?? []
     if (f === 'r') {

@@ -1,12 +1,13 @@
 /**
- * Times the levels of isolation on histories as Elle's generator and databases with and without concurrency control make
- * them (`transaction-histories.ts`): time linear in length, and what other classes cost. Each row runs in a
- * process of its own, so that memory is that of this history alone. Seconds are of the processor, for machines
- * that do other things as well: of the first check of a process, and of the best of ten, or of three of long
- * histories. The peer is Elle, whose check took `Elle s`
- * on such a machine (in a warm JVM up to 100,000 transactions; where it gave up, until then); the baseline in the same
- * run is the pass that only reads the history into columns. With `file` the history is read from JSON lines first.
- * `npm run bench -- transactions [MOST]` (3,000,000)
+ * Times the isolation checkers on histories from `transaction-histories.ts`, to show that time grows linearly with length,
+ * and how much anomalous histories cost. `npm run bench -- transactions [MOST]`, where MOST is the maximum number of
+ * transactions (default 3,000,000).
+ *
+ * Each row runs in its own process, so that peak memory reflects one history. Times are CPU seconds, for the first check and
+ * for the best of ten (of three for long histories). Rows with `file` first read the history from JSON lines.
+ *
+ * `Elle s` is Elle's time, recorded on a similar machine, in a warm JVM for up to 100,000 transactions. Where Elle gave up,
+ * it is the time until then. The baseline in the same run only converts the history into columns.
  */
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,7 +21,7 @@ import { readHistory } from '../results/formats/read.ts'
 import { repeated, runApart, table, timed, writeLines } from './measure.ts'
 import { type Database, type Model, run } from './transaction-histories.ts'
 
-/** From here on a history is checked three times, below ten times: until it runs as compiled, as Elle's in a warm JVM. */
+/** Histories of at least this length are checked three times. Shorter ones get ten rounds to warm up the JIT, as Elle's JVM was. */
 const LONG = 1_000_000
 
 interface Row {
@@ -29,10 +30,10 @@ interface Row {
   readonly model: Model
   readonly transactions: number
   readonly level?: string
-  /** Sources of the order of versions. */
+  /** The sources from which version orders are inferred. */
   readonly sources?: readonly string[]
   readonly file?: true
-  /** What Elle took, with reading where a file is read. */
+  /** Elle's time, including parsing if `file` is set. */
   readonly elleSeconds?: number
 }
 

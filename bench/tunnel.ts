@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- tunnel`: what the tunnel costs. The same clients write to one Redis, directly and through the tunnel, in
- * turns. Redis answers faster than other systems, so this is the worst case. Needs an engine on this machine's own Linux.
+ * `npm run bench -- tunnel`: measures the overhead of the tunnel. Clients write to one Redis, alternately directly and
+ * through the tunnel. Redis responds faster than other systems, so this is the worst case. Needs Docker running natively on
+ * this Linux host.
  */
 import { Redis } from 'ioredis'
 import { monotonicMs } from '../harness/clock.ts'
@@ -34,7 +35,7 @@ const compare = async (address: string, count: number): Promise<readonly number[
   const rounds = []
   for (let round = 0; round < ROUNDS; round++)
     rounds.push({
-      // The tunnel does not know the address in this spelling.
+      // The tunnel does not recognize the IPv4-mapped form of the address, so this bypasses it.
       direct: await measure(`::ffff:${address}`, count),
       tunnel: await measure(address, count),
     })

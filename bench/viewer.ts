@@ -1,6 +1,6 @@
 /**
- * Times the HTML report of a large run: how long making it takes and how large it is, and in headless
- * Chromium how soon it shows something and how smoothly its timeline moves. `npm run bench -- viewer [OPERATIONS]`; needs /usr/bin/chromium.
+ * Benchmarks the HTML report of a large run: generation time, file size and, in headless Chromium, the time to first paint
+ * and the frame times of the timeline. `npm run bench -- viewer [OPERATIONS]`; needs /usr/bin/chromium.
  */
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -43,7 +43,7 @@ const main = async (): Promise<void> => {
   }
 }
 
-/** Numbers by what they measure. */
+/** Measurements by column heading. */
 type Measures = Readonly<Record<string, number>>
 
 const open = async (browser: Browser, path: string): Promise<Measures> => {
@@ -64,7 +64,7 @@ const open = async (browser: Browser, path: string): Promise<Measures> => {
   return {
     'first paint s': paint,
     'timeline s': timelineSeconds,
-    // Of all processes of the browser: on a machine that others use as well, the truer number.
+    // Summed over all browser processes. On a shared machine, this is more reliable than wall-clock time.
     'until then cpu s': still - before,
     'pan ms': median(pan),
     'pan cpu ms': ((panned - still) * 1000) / FRAMES,
@@ -79,7 +79,7 @@ const cpuSeconds = async (browser: Browser): Promise<number> => {
   return processInfo.reduce((sum, { cpuTime }) => sum + cpuTime, 0)
 }
 
-/** How long frames take in ms, while a wheel turns in every one. */
+/** Sends a wheel event in every frame, and returns the frame times in ms. */
 const frames = (page: Page, wheel: Readonly<Record<string, number>>): Promise<readonly number[]> =>
   page.evaluate<readonly number[]>(`new Promise((done) => {
     const canvas = document.querySelector('.timeline-frame canvas')
@@ -98,7 +98,7 @@ const frames = (page: Page, wheel: Readonly<Record<string, number>>): Promise<re
     requestAnimationFrame(step)
   })`)
 
-/** Makes one report; in a process of its own, so that the memory is that of this one. */
+/** Generates one report. This runs in its own process, so that peak memory reflects this report alone. */
 const make = async (kind: Kind, operations: number, path: string): Promise<Measures> => {
   const history = historyOf(kind, operations)
   const cpuSeconds = startCpuClock()

@@ -1,11 +1,13 @@
 /**
- * Times the weak levels of isolation on generated histories, which are causal: `npm run bench -- weak-isolation [MOST]`
- * (3,000,000). The peer is AWDIT (Rust), which took 7 GB for causal consistency with a million transactions of 8 operations in
- * 50 sessions; the baseline here, in the same run, is the pass that only reads the history into columns. AWDIT's
- * read committed is what is called monotonic atomic view here, in sessions.
+ * Times the weak isolation checkers on generated, causally consistent histories: `npm run bench -- weak-isolation [MOST]`,
+ * where MOST is the maximum number of transactions (default 3,000,000).
  *
- * `cpu s` is the least processor time of at most three rounds in a warm process, without loading; `MB` is the memory of the
- * whole process, the loaded history included, at its highest look at the limits.
+ * The comparison is with AWDIT (Rust), which needed 7 GB to check causal consistency of a million transactions of 8
+ * operations in 50 sessions. AWDIT's read committed corresponds to our monotonic atomic view with session order. The
+ * baseline in the same run only converts the history into columns.
+ *
+ * `cpu s` is the lowest CPU time of up to three rounds in a warm process, excluding loading. `MB` is the peak memory of the
+ * whole process, including the history, sampled whenever the checker polls its limits.
  */
 import { type Limits, unlimited } from '../checkers/core/checker.ts'
 import { type History, HistoryBuilder } from '../checkers/core/history/history.ts'
@@ -17,7 +19,7 @@ import { randomOf } from './histories.ts'
 import { table, timed } from './measure.ts'
 
 const rounds = 3
-/** After so much processor time there are no more rounds. */
+/** No further round starts once this much CPU time is spent. */
 const patienceSeconds = 6
 const OPERATIONS = 8
 const SESSIONS = 50
@@ -29,7 +31,7 @@ const levels: Readonly<Record<string, Level>> = {
   causal: { view: 'causal', sessions: true },
 }
 
-/** What AWDIT took of so many transactions, in seconds, level by level. */
+/** AWDIT's times in seconds, by number of transactions, in the order of `levels`. */
 const awdit: Readonly<Record<number, readonly number[]>> = {
   100000: [0.322, 0.511, 3.204],
   1000000: [4.6, 6.7, 41],
@@ -106,14 +108,14 @@ const measure = (work: (limits: Limits) => string): Measured => {
 }
 
 /**
- * Every session reads its own replica, which has applied a part of one log of all transactions, up to a point that moves on and
- * is less than `lag` behind, and its own at once; the latest in the log wins. Half of the operations are writes.
+ * Simulates one replica per session. Each replica applies a shared log of transactions with a lag below `lag`, and applies
+ * its own session's transactions immediately. The write that is latest in the log wins. Half of the operations are writes.
  */
 const replicated = (size: number, kind: Kind): History => {
   const { lag } = kinds[kind]
   const named = naming(size, kind)
   const below = randomOf(7)
-  /** The keys that each transaction wrote; its values are its place in the log, times the number of operations, and on. */
+  /** The keys that each transaction wrote. The nth write (from 1) of transaction t has the position `t * OPERATIONS + n`. */
   const log: number[][] = []
   const applied = new Int32Array(SESSIONS)
   const state = Array.from({ length: SESSIONS }, () => new Int32Array(KEYS))
@@ -150,17 +152,17 @@ const replicated = (size: number, kind: Kind): History => {
     apply(process, transaction)
     builder.add({ process, type: 'invoke', f: 'txn', value: asked })
     builder.add({ process, type: 'ok', f: 'txn', value: done })
-    // What every replica has applied is not needed any more.
+    // Free the log entries that every replica has applied.
     if (transaction % 4096 === 0) forget(log, applied)
   }
   return builder.build()
 }
 
-/** The value that stands for a place in the log, which a client writes first and others read then. */
+/** Returns a function that maps a write's position in the log to the value that appears in the history. */
 const naming = (size: number, kind: Kind): ((place: number, key: number) => number) => {
   const { values } = kinds[kind]
   if (values === 'counted') return (place) => place
-  // Places are so few that the products differ in their first 30 bits.
+  // There are few enough positions that the products stay distinct in their top 30 bits.
   if (values === 'drawn') return (place) => Math.imul(place, 0x9e3779b1) >>> 2
   const counted = new Int32Array(KEYS)
   const known = new Int32Array(size * OPERATIONS + 1)

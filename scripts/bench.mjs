@@ -1,4 +1,4 @@
-/** `npm run bench -- NAME`: runs one benchmark of `bench/` compiled, as users run the code. */
+/** `npm run bench -- NAME`: runs one benchmark from `bench/`. It uses the compiled code, as users do. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './setup.mjs'

@@ -1,6 +1,7 @@
 /**
- * `npm run build`, after the compiler: removes compiled files whose source is gone, which would be loaded as plug-ins, and puts the
- * bundled pages, the digests of downloads and the Perl and shell programs for containers beside the compiled code that reads them.
+ * The step of `npm run build` that follows the compiler. Removes compiled files whose source is gone, because they would be
+ * loaded as plug-ins. Then puts the bundled pages, the download digests, and the Perl and shell programs for containers next
+ * to the compiled code that reads them.
  */
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'

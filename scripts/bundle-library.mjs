@@ -1,6 +1,6 @@
 /**
- * Bundles `schism/check` and `schism/races` twice more: for browsers, without the code that saves reports, and as
- * CommonJS, because Jest cannot load ES modules without a flag.
+ * Builds two more bundles of `schism/check` and `schism/races`: one for browsers, without the code that saves reports, and
+ * one in CommonJS, because Jest cannot load ES modules without a flag.
  */
 import { rmSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
@@ -28,7 +28,7 @@ const withoutReports = {
   },
 }
 
-/** The report's page lies beside its module in `dist/`. */
+/** Points `import.meta.dirname` at each module's original folder in `dist/`, where the report's page is stored. */
 const withPlainFolders = {
   name: 'with-plain-folders',
   transform: {

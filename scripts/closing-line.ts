@@ -1,6 +1,6 @@
 /**
- * A reporter that closes a test run with one plain line, and that fails a run in CI in which a test was
- * skipped: there every test has what it needs.
+ * A Vitest reporter that ends a test run with a one-line summary. In CI, it also fails the run if a test was skipped,
+ * because CI provides everything that the tests need.
  */
 import { writeFileSync } from 'node:fs'
 import type { Reporter, TestModule } from 'vitest/node'
@@ -13,7 +13,8 @@ export default class ClosingLine implements Reporter {
     const broken = modules.filter((module) => module.errors().length > 0).length
     const failed = counts.failed + counts.pending + broken
     console.log(`${counts.passed} passed, ${failed} failed, ${counts.skipped} skipped`)
-    // For .ci/run. Empty if something else than these files has failed the run.
+    // Lists the failed files for .ci/run. The list is empty if there were unhandled errors, or skipped tests in a passing
+    // file.
     const list = process.env.SCHISM_FAILED_FILES
     const hasSkipped = modules.some(
       (module) => module.ok() && [...module.children.allTests('skipped')].length > 0,

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest'
 import { loadCatalog } from '../harness/catalog.ts'
 import { pages, readPage, renewPage } from './docs.ts'
 
-test.each(pages)('docs/%s is up to date (npx tsx scripts/docs.ts renews it)', async (name) => {
+test.each(pages)('docs/%s is up to date (update with npx tsx scripts/docs.ts)', async (name) => {
   expect(await renewPage(name, await loadCatalog())).toBe(readPage(name))
 })
 
 const COMPLETENESS = /^## Which checkers are complete$[\s\S]*?(?=^## )/m
 
-test('docs/checkers.md says of every checker whether it is complete', async () => {
+test('docs/checkers.md states whether each checker is complete', async () => {
   const [section = ''] = COMPLETENESS.exec(readPage('checkers.md')) ?? []
   const cells = [...section.matchAll(/^\| (`[^|]+) \| \w/gm)].map(([, names]) => names!)
   const rows = cells.flatMap((names) => names.replaceAll('`', '').split(', '))

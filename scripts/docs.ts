@@ -1,6 +1,6 @@
 /**
- * The generated pages of docs/, and the generated tables of its other pages, made from the catalog, the findings, the commands
- * and the schemas so that they cannot go stale: `npx tsx scripts/docs.ts`
+ * `npx tsx scripts/docs.ts`: generates pages and tables in docs/, and a few source files, from the catalog, the findings,
+ * the commands and the schemas, so that they cannot go stale.
  */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -106,7 +106,7 @@ const foldOptions = <P>(
   ]
 }
 
-/** What `npm run bench -- faults --write` measured: fault → median of its latencies to install, ms. */
+/** The median injection latency of each fault in ms, written by `npm run bench -- faults --write`. */
 const latencyFile = join(folder, 'fault-latency.json')
 
 const describeFaults = ({ faults }: Catalog): string => {
@@ -153,7 +153,7 @@ const describeParameters = (): string =>
       ]),
   ).join('\n')
 
-/** Pages of which only what stands between two marks is generated. */
+/** Pages in which only the part between the `<!-- tables -->` markers is generated. */
 const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
   'plug-ins.md': describePlugIns,
   'ci.md': describeParameters,
@@ -164,7 +164,7 @@ const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<str
   'known-bugs.md': describeKnownBugs,
 }
 
-/** The types by which a misspelled name in `schism.config.ts` is a compile error. */
+/** Generates the types that make a misspelled name in `schism.config.ts` a compile error. */
 const typesOfNames = ({ workloads, checkers, models }: Catalog): string =>
   [
     '/** The names of plug-ins that a configuration may give. Generated: `npx tsx scripts/docs.ts` */',
@@ -209,7 +209,7 @@ export const pages: readonly string[] = [...Object.keys(tables), ...Object.keys(
 
 export const readPage = (name: string): string => readFileSync(join(folder, name), 'utf8')
 
-/** The page as it should be. */
+/** Returns the up-to-date content of a page, without writing it. */
 export const renewPage = async (name: string, catalog: Catalog): Promise<string> => {
   const whole = wholePages[name]
   if (whole !== undefined) return whole(catalog)

@@ -14,7 +14,7 @@ const toJson = (schema: z.ZodType): Schema => {
   return json
 }
 
-/** Parts that many plans share. `targets.ts` beside the generated file has their types. */
+/** Schemas that many plans share. Their types are in `targets.ts`, next to the generated file. */
 const named = new Map([
   [JSON.stringify(toJson(targets)), 'Targets'],
   [JSON.stringify(toJson(links)), 'Links'],
@@ -22,7 +22,7 @@ const named = new Map([
 
 const quote = (value: unknown): string => (typeof value === 'string' ? `'${value}'` : String(value))
 
-/** @param indent that of the line on which the type begins */
+/** @param indent the indentation of the line on which the type begins */
 const formatType = (schema: Schema, indent: string): string => {
   const name = named.get(JSON.stringify(schema))
   if (name !== undefined) return name

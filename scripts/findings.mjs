@@ -1,12 +1,12 @@
 /**
- * Hunts every seeded bug of the reference systems and keeps what is found under corpus/findings/, from which
- * the track record in docs/reference-systems.md is made (`npx tsx scripts/docs.ts`). What is there already is left
- * alone, so that it can be ended at any time and goes on where it was.
+ * Hunts every seeded bug of the reference systems and saves the findings in corpus/findings/. `npx tsx scripts/docs.ts`
+ * builds the track record in docs/reference-systems.md from them. Bugs that already have a result are skipped unless
+ * `--again` is given, so the script can be interrupted and resumed.
  *
  *   node scripts/findings.mjs [--again] [--budget 60s] [--shrink 60s] [--jobs 2] [SYSTEM | SYSTEM:BUG | SYSTEM:none …]
- *   node scripts/findings.mjs --containers 5 SYSTEM:BUG …     the same plans in containers, five times each
+ *   node scripts/findings.mjs --containers 5 SYSTEM:BUG …     replay the findings in containers, five times each
  *
- * `SYSTEM:none` is the correct build (--seeds 1..1000), which must give no alarm.
+ * `SYSTEM:none` hunts the correct build (--seeds 1..1000), which must produce no violation.
  */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
@@ -79,7 +79,7 @@ const inContainers = async (system, bug) => {
   return `in containers ${violations} of ${runs}`
 }
 
-/** What to do with one bug, and the file that says that it was done. */
+/** The task for one bug, and the files that each mark it as done. */
 const taskOf = (system, bug) => {
   const folder = join(findings, system, bug)
   if (values.containers !== undefined)

@@ -1,6 +1,6 @@
 /**
- * docs/json.md and docs/json-schema.json: what every command prints with `--json`, made of the schemas that the
- * tests hold real output against; and docs/commands.md, made of the commands' own help.
+ * Generates docs/json.md and docs/json-schema.json, which describe the `--json` output of every command, from the same
+ * schemas that the tests validate real output against. Also generates docs/commands.md from the commands' help.
  */
 
 import { z } from 'zod'
@@ -10,7 +10,7 @@ import { createParser } from '../harness/cli/parser.ts'
 import { documents, parts } from '../results/archive/documents.ts'
 import { formatTable } from './markdown.ts'
 
-/** JSON Schema as far as the pages need it. */
+/** The subset of JSON Schema that these pages use. */
 interface Schema {
   readonly $ref?: string
   readonly type?: string | readonly string[]
@@ -26,7 +26,7 @@ interface Schema {
   readonly const?: unknown
 }
 
-/** Every document and every part that several have, by name. */
+/** The schemas of all documents and of their shared parts, by name. */
 const schemas = (): Readonly<Record<string, Schema>> => {
   for (const [id, part] of Object.entries(parts))
     z.globalRegistry.add(part, { ...z.globalRegistry.get(part), id })
@@ -34,7 +34,7 @@ const schemas = (): Readonly<Record<string, Schema>> => {
     const { $schema, id, $defs, ...own } = z.toJSONSchema(schema, OPTIONS) as Named
     return { name, own, inner: Object.entries($defs ?? {}) }
   })
-  // A part that is asked for itself refers to itself.
+  // Converting a shared part on its own yields only a `$ref` to its definition, so use the definition instead.
   const own = made.filter(({ own }) => own.$ref === undefined).map(({ name, own }) => [name, own])
   const inner = made.flatMap(({ inner }) => inner.map(([name, { id, ...rest }]) => [name, rest]))
   return Object.fromEntries([...inner, ...own]) as Readonly<Record<string, Schema>>
@@ -46,16 +46,16 @@ type Named = Schema & { readonly $schema?: string; readonly id?: string } & {
 
 const OPTIONS = { io: 'input', unrepresentable: 'any' } as const
 
-/** The schemas as one file; a document is `#/$defs/` and the name of its command. */
+/** All schemas in one file. The output of a command is defined at `#/$defs/COMMAND`. */
 export const jsonSchema = (): string => {
   const $schema = 'https://json-schema.org/draft/2020-12/schema'
   const title = 'output of schism with --json'
-  // Any JSON has no name of its own.
+  // The schema for arbitrary JSON has no ID, so zod calls it `__schema0`.
   const text = JSON.stringify({ $schema, title, $defs: schemas() }, null, 2)
   return `${text.replaceAll('__schema0', 'json')}\n`
 }
 
-/** The page about them. */
+/** The content of docs/json.md. */
 export const jsonText = (): string => {
   const all = schemas()
   const section = (name: string): string => {
@@ -113,7 +113,7 @@ const fieldTable = (schema: Schema): string =>
 
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
 
-/** The fields of an object and of the objects in it, each with its whole name. */
+/** One table row for each field of an object, including nested fields, named by its full path. */
 const fields = (schema: Schema, prefix: string): readonly (readonly string[])[] =>
   Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
     const optional = schema.required?.includes(name) ? '' : ', may be absent'
@@ -150,7 +150,7 @@ const typeOf = (schema: Schema): string => {
   return [type ?? 'any JSON'].flat().join(' or ')
 }
 
-/** The help of every command. */
+/** The content of docs/commands.md. */
 export const commandsText = async (): Promise<string> => {
   const helps = Object.entries(commands).map(async ([name, load]) => {
     const command = await load()

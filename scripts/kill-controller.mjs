@@ -1,7 +1,6 @@
 /**
- * Kills the controller with SIGKILL at random moments of a run, and shows that nothing is lost or left
- * behind: `schism clean` removes every container, network and volume, and `schism check` judges every
- * history.
+ * Kills the controller with SIGKILL at random moments of a run. Then verifies that `schism clean` removes every container,
+ * network and volume, and that `schism check` can still check the history.
  *
  *   node scripts/kill-controller.mjs [times]
  */
@@ -17,13 +16,13 @@ const times = Number(process.argv[2] ?? 20)
 const schism = join(root, 'bin', 'schism.mjs')
 const store = mkdtempSync(join(tmpdir(), 'schism-kill-'))
 
-/** The longest a run lives: set-up, 15 s of faults, recovery and teardown. */
+/** The maximum duration of a run: set-up, 15 s of faults, recovery and teardown. */
 const LIFE_MS = 35_000
 
 const call = (...args) =>
   spawnSync(process.execPath, [schism, ...args], { encoding: 'utf8', timeout: 120_000 })
 
-/** What carries the run's label, of any kind. */
+/** The containers, networks and volumes that still have the run's label. */
 const left = (run) =>
   ['container', 'network', 'volume'].flatMap((kind) => {
     const all = kind === 'container' ? ['-a'] : []
@@ -70,7 +69,7 @@ const once = async (nth) => {
 }
 
 try {
-  // Building images takes longer than a run: without this the first kills would all fall into it.
+  // Build the images first. That takes longer than a run, so the first kills would otherwise all hit the build.
   call('test', 'redis-sentinel', '--time-limit', '1', '--quiet', '--store', store)
   for (let nth = 1; nth <= times; nth++) console.log(`${nth}/${times}  ${await once(nth)}`)
   console.log(`killed ${times} controllers: nothing left behind, every history judged`)

@@ -1,11 +1,11 @@
 /**
- * The known answers of real systems, k of n seeds each: rows that must be found broken beside controls
- * that must stay clean under the same faults. Rows of transactions name an isolation level that the history must keep,
- * and one that it must break.
+ * Tests real systems in configurations whose outcome is known, and reports how many seeds give that outcome. Some rows must
+ * show a violation; their controls must stay valid under the same faults. Transactional rows name an isolation level that
+ * the history must satisfy, one that it must violate, or both.
  *
  *   node scripts/known-answers.mjs [--seeds 10] [--first-seed 1] [--jobs 2] [--time-limit 60] [row …]
  *
- * A run that says nothing of the system (no verdict, or hardly an operation) counts for nothing: repeat it.
+ * A run without a verdict, or a valid run with too few operations, is not counted and should be repeated.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,25 +13,25 @@ import { parseArgs } from 'node:util'
 import { schism } from './schism.mjs'
 import { root } from './setup.mjs'
 
-/** Longer than a leader's lease in Patroni, and than its standbys need to promote one of them. */
+/** The isolation outlasts Patroni's leader lease and the time needed to promote a standby. */
 const longIsolation = '--template isolate-leader-then-heal:for=20,times=1'
-/** Commits that wait for a standby longer than that are cancelled by their clients. */
+/** Clients cancel a commit that waits more than 500 ms for a standby. */
 const cancelled = '--option replication=synchronous --option cancel-after-ms=500'
-/** Long enough for three nodes to agree who begins and to serve again. */
+/** Leaves three nodes enough time between kills to choose a bootstrap node and serve again. */
 const killAll = '--template kill-all-quickly:up=12,times=2'
 
-/** Reads of several keys in one snapshot, by many, while others commit; a lease that no busy machine outlasts. */
+/** Many clients read several keys in one snapshot while others commit. The long lease prevents failovers on a busy machine. */
 const longFork =
   '--workload long-fork --rate 4000 --option replication=synchronous --option isolation=repeatable-read --option lease-s=30'
 const allWait = `${longFork} --concurrency 30 --option group-size=8`
 const someWait = `${longFork} --concurrency 20 --option group-size=4 --option waits=some --faults slow`
-/** Lists that are still read when a partition is over. */
+/** Keeps each list in use long enough that it is still read after a partition heals. */
 const longLists = '--rate 60 --option writes-per-key=2000'
 
 /** Members that miss many writes need a snapshot. */
 const watches = '--workload watch --faults partition --option snapshot-count=100'
 
-/** Each row: its name, what must come out, and what `schism test` is asked. */
+/** Columns: the name, the expected outcome, and the arguments of `schism test`. */
 const table = `
 redis-partition | violation | redis-sentinel --workload set --faults partition
 redis-quiet | valid | redis-sentinel --workload set
@@ -120,7 +120,7 @@ const { values, positionals } = parseArgs({
   },
 })
 
-/** Whether a history of transactions keeps and breaks the levels that a row names. */
+/** Checks the history at the isolation levels that a row names, and describes the result in the row's format. */
 const checkLevels = async (folder, wanted) => {
   const [, keeps] = /keeps ([\w-]+)/.exec(wanted) ?? []
   const [, breaks] = /breaks ([\w-]+)/.exec(wanted) ?? []
@@ -136,7 +136,7 @@ const checkLevels = async (folder, wanted) => {
   return { outcome: says.filter(Boolean).join(', '), proof: (broken ?? kept).anomalies[0] }
 }
 
-/** Fewer acknowledged operations than this make no control. */
+/** A valid run needs at least this many acknowledged operations to count. */
 const ENOUGH = 50
 const isJudged = ({ outcome }, ok) =>
   outcome === 'violation' || (outcome === 'valid' && ok >= ENOUGH)
@@ -170,7 +170,6 @@ const test = async ({ wanted, args }, seed) => {
   }
 }
 
-/** A queue of runs, so many at a time. */
 const names = positionals.length > 0 ? positionals : Object.keys(rows)
 const first = Number(values['first-seed'])
 const queue = names.flatMap((name) =>

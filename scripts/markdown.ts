@@ -1,4 +1,4 @@
-/** Tables of the generated documentation. */
+/** Markdown formatting for the generated documentation. */
 
 /** The lines of a table in Markdown. */
 export const formatTable = (

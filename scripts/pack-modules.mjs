@@ -1,9 +1,10 @@
 /**
- * Makes `dist/packed/`, the copy of the compiled code that runs. Node takes about a millisecond to load a module, and a
- * command needs hundreds, so modules that are always loaded together are joined into one file.
+ * Builds `dist/packed/`, the copy of the compiled code that actually runs. Node takes about a millisecond to load a module,
+ * and a command needs hundreds, so modules that are always loaded together are joined into one file.
  *
- * Every module keeps its path there, and exists once: the file of a joined module only exports it again. So a user's
- * plug-in shares all classes and state with schism. Packages stay outside. `harness/packed.ts` says how code finds files.
+ * Every module keeps its path and has a single instance: the file of a joined module only re-exports it. A user's plug-in
+ * therefore shares all classes and state with schism. npm packages are not bundled. See `harness/packed.ts` for how code
+ * finds files.
  */
 import { readdirSync, rmSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
@@ -14,12 +15,12 @@ const dist = fileURLToPath(new URL('../dist', import.meta.url))
 const packed = join(dist, 'packed')
 
 /**
- * What is loaded at one moment, with all its imports. Modules that belong to the same steps share a file, so no step
- * loads more than it needs. More steps give more and smaller files.
+ * A step is a set of modules that are loaded at the same time, with all their imports. Modules that belong to exactly the
+ * same steps share a file, so no step loads more than it needs. More steps give more and smaller files.
  */
 const steps = {
   start: /^harness\/(command-line|uncaught)$/,
-  // Apart from `start`, because chalk must be loaded after the command line has chosen the colours.
+  // Separate from `start`, because chalk must be loaded after the command line has chosen the colours.
   output: /^harness\/(output-guard|cli\/overview)$/,
   check: /^harness\/cli\/check$/,
   judge: /^harness\/judge\/worker$/,
@@ -40,13 +41,13 @@ const files = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'system
   .filter((file) => file.endsWith('.js') && !/\/(page|testing)\//.test(nameOf(file)))
   .toSorted()
 
-/** The entry points of processes and threads, and what a loaded module may be asked for: a plug-in, or a dynamic import. */
+/** Whether a module is loaded directly: as the entry point of a process or thread, by a dynamic import, or as a plug-in. */
 const isEntry = ({ importers, dynamicImporters, exports }) =>
   importers.length === 0 || dynamicImporters.length > 0 || exports.includes('default')
 
 /**
- * File → the steps that load it. Among the modules that belong to no step, each entry is a step of its own. A module's
- * imports belong to all its steps, so the joined files never import each other in a cycle.
+ * Maps each file to the steps that load it. Each entry point outside the listed steps becomes its own step. A module's
+ * imports belong to all of its steps, so the joined files never import each other in a cycle.
  */
 const findSteps = (infoOf) => {
   const stepsOf = new Map()
@@ -67,7 +68,7 @@ const findSteps = (infoOf) => {
   return stepsOf
 }
 
-/** File → the name of the joined file, which is that of its first module. */
+/** Maps each module to its joined file, which is named after the first module in it. */
 const joinedNames = new Map()
 
 /** The modules that use `import.meta`. */
@@ -75,7 +76,7 @@ const withPaths = new Set()
 
 const schism = {
   name: 'schism',
-  // These paths begin in `joined/`, so a module that has them goes there even if it is alone.
+  // The rewritten paths are relative to `joined/`, so a module that uses `import.meta` goes there even if it is alone.
   transform: {
     filter: { code: 'import.meta.' },
     handler: (code, file) => {

@@ -1,15 +1,16 @@
 /**
- * Copies the `privateDependencies` of package.json, and all that they need, to `dist/node_modules/`, where the built code finds
- * them first. So the package pins the code that runs in the machine, and two installations replay alike.
+ * Copies the `privateDependencies` of package.json and their dependencies to `dist/node_modules/`, where the built code
+ * finds them first. This pins the code that runs in the virtual machine, so that a replay behaves the same on every
+ * installation.
  *
- * `bundleDependencies` would do that too, but with three times the size: types, source maps, manuals, and binaries for
- * other runtimes. The files that Node loads, and the licenses, are copied unchanged.
+ * `bundleDependencies` would also work, but is three times as large: it includes types, source maps, manuals, and binaries
+ * for other runtimes. The files that Node loads, and the licenses, are copied unchanged.
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { root } from './setup.mjs'
 
-/** Types, the modules of the runtime Bare, dockerode's SSH, and optional native code. */
+/** Type packages, modules for the Bare runtime, dockerode's SSH support, and optional native code. */
 const UNUSED_PACKAGE = /^(@types\/.*|bare-.*|ssh2|msgpackr-extract)$/
 const UNUSED_FOLDER = /^(node_modules|tests?|examples?|docs?|benchmarks?|\..*)(\/|$)/
 const UNUSED_FILE = /\.([cm]?ts|map|md|markdown|cc|h|gypi?|node)$|\/\./
@@ -17,7 +18,7 @@ const LICENSE = /licen[cs]e|notice|copying/i
 
 const readManifest = (folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 
-/** The folder of a package, as Node finds it from another folder. */
+/** Resolves a package's folder as Node would from the folder `from`. */
 const locate = (name, from) => {
   const folder = join(from, 'node_modules', name)
   if (existsSync(folder)) return folder
@@ -35,7 +36,7 @@ for (const folder of folders) {
 const isUsed = (path) =>
   !UNUSED_FOLDER.test(path) && (!UNUSED_FILE.test(path) || LICENSE.test(path))
 
-/** Says what was copied, and by which rules, so that most builds copy nothing. */
+/** Records the package versions and the filters of the last copy, so that most builds can skip copying. */
 const stampFile = join(root, 'dist/node_modules/packages.txt')
 const stamp = [
   ...[...folders].map((folder) => `${relative(root, folder)} ${readManifest(folder).version}`),
@@ -49,7 +50,8 @@ if (!existsSync(stampFile) || readFileSync(stampFile, 'utf8') !== stamp) {
       recursive: true,
       filter: (file) => isUsed(relative(folder, file).replaceAll(sep, '/')),
     })
-  // dockerode always loads this, which would take a third of its time. schism uses the user's ssh program.
+  // Stub out ssh2, which dockerode always imports and which takes a third of its load time. schism uses the user's ssh
+  // program.
   mkdirSync(join(dirname(stampFile), 'ssh2'))
   writeFileSync(join(dirname(stampFile), 'ssh2/index.js'), '')
   writeFileSync(stampFile, stamp)

@@ -1,4 +1,4 @@
-/** Puts the declaration files that an entry of the package reaches beside the code in `dist/packed/`. No user can import the others. */
+/** Copies the declaration files that are reachable from the entry points to `dist/packed/`. Users cannot import the others. */
 import { copyFileSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { listImported } from './api/declarations.mjs'

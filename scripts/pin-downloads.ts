@@ -1,7 +1,7 @@
 /**
- * `npx tsx scripts/pin-downloads.ts [amd64|arm64]`: adds to `downloads.lock.json` the digests that it lacks, and drops
- * those that no system needs. It never changes a digest; to renew one, remove its line first. Needs micromamba, and for
- * base images an engine that reaches a registry. Only conda-forge's files depend on the processor, amd64 by default.
+ * `npx tsx scripts/pin-downloads.ts [amd64|arm64]`: adds missing digests to `downloads.lock.json`, and drops unused ones. It
+ * never changes a digest; to update one, remove its line first. Needs micromamba and, for base images, Docker with access to
+ * a registry. Only conda-forge's files depend on the architecture, which defaults to amd64.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -30,7 +30,7 @@ const images = [...systems.values()].flatMap(({ image, versions = {} }) => [
 const listSources = (one: string) => images.flatMap((image) => findSource(image, one) ?? [])
 const condaFiles = { ...old.condaFiles }
 
-/** Keeps the known pins of these names, and asks for the others. */
+/** Returns a pin for each name, and looks up only the names that are not in `known`. */
 const complete = async (
   known: Readonly<Record<string, string>>,
   lookUps: readonly (readonly [name: string, ask: () => Promise<string>])[],
@@ -95,7 +95,7 @@ const ownRequests = await withTempFolder((folder) =>
       .map(({ conda }) => [nameCondaRequest(conda, platform), () => askConda(conda, folder)]),
   ),
 )
-// These are for another processor.
+// Keep the pins of other architectures.
 const otherRequests = Object.entries(old.condaRequests).filter(
   ([name]) => !name.startsWith(nameCondaRequest([], platform)),
 )

@@ -1,10 +1,10 @@
 /**
- * Vitest reads every imported name through a getter, at each use. That makes the inner loops of checkers and simulations
- * slower than they are in Node. No module of schism assigns to an export, so each can have plain values once it is loaded.
+ * Vitest calls a getter on every use of an imported name, which slows the inner loops of checkers and simulations. schism
+ * never reassigns an export, so this plug-in replaces the getters with plain values once a module has loaded.
  */
 import type { Plugin } from 'vitest/config'
 
-/** V8 also gives an object fast properties when it becomes a prototype that is in use. */
+/** The loop uses the exports object as a prototype, which makes V8 switch it to fast properties. */
 const replaceGetters = `
 ;((exports) => {
   for (const name of Object.keys(exports)) Object.defineProperty(exports, name, { value: exports[name], writable: true })

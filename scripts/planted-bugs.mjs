@@ -1,8 +1,11 @@
 /**
- * Hunts for bugs that the hunter does not know: each patch in corpus/planted-bugs/ is one mistake in a correct reference
- * system. `node scripts/planted-bugs.mjs [--budget 90s] [NAME …]` says which are found, and how large the runs are after
- * minimizing. It fails if fewer than 90 % are found. Needs `npm run build`. A name may be a prefix, such as `raft`.
- * `--store FOLDER` keeps the minimized runs with their reports.
+ * Measures how well hunts find bugs that they were not designed for. Each patch in corpus/planted-bugs/ adds one bug to a
+ * correct reference system. Reports which bugs are found and the size of each minimized run, and fails if fewer than 90 %
+ * are found. Needs `npm run build`.
+ *
+ *   node scripts/planted-bugs.mjs [--budget 90s] [--store FOLDER] [NAME …]
+ *
+ * A name may be a prefix, such as `raft`. `--store` keeps the minimized runs with their reports.
  */
 import { execFile, execFileSync } from 'node:child_process'
 import {

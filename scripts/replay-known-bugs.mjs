@@ -1,10 +1,10 @@
 /**
- * Replays known bugs of real systems: each on the version that has it and, with the same seeds, on the one that does
- * not. Fails unless every bug shows on the first and its control is valid. Needs Docker.
+ * Replays known bugs of real systems, each on the affected version and, with the same seeds, on its control. Fails unless
+ * every bug reproduces and every control is valid. Needs Docker.
  *
  *   node scripts/replay-known-bugs.mjs [--runs 1] [--save] [NAME …]
  *
- * `--save` writes the results into corpus/known-bugs/, from which `npx tsx scripts/docs.ts` makes docs/known-bugs.md.
+ * `--save` writes the results to corpus/known-bugs/, from which `npx tsx scripts/docs.ts` generates docs/known-bugs.md.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ const { values, positionals } = parseArgs({
 const folder = join(root, 'corpus', 'known-bugs')
 const all = readdirSync(folder).map((file) => file.replace(/\.json$/, ''))
 
-/** When the last operation of a proof was invoked, s. */
+/** The time in seconds at which the last operation of a proof was invoked, or of the last event if the proof has no operations. */
 const findEnd = (run, ops) => {
   const lines = readFileSync(join(run, 'history.jsonl'), 'utf8').trimEnd().split('\n')
   const { time } = JSON.parse(lines.at(ops.length === 0 ? -1 : Math.max(...ops)))

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { root } from './setup.mjs'
 
-/** The document that a command prints with `--json`. @throws when it has no verdict to give */
+/** Runs a command with `--json` and returns the parsed output. @throws if the command prints nothing on standard output */
 export const schism = (...args) =>
   new Promise((resolve, reject) => {
     const command = [join(root, 'bin', 'schism.mjs'), ...args, '--json']

@@ -1,6 +1,6 @@
 /**
- * Takes the pictures of the report that the documentation shows, light and dark, from runs that schism recorded:
- * `npx tsx scripts/screenshots.ts`. They are of the report as it is, so take them again when it changes.
+ * `npx tsx scripts/screenshots.ts`: takes the documentation's screenshots of the report, in light and dark mode, from
+ * recorded runs. Run it again whenever the report changes.
  */
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -13,9 +13,9 @@ import { type Recorded, recordedRun } from '../results/report/testing/recorded-r
 interface Picture {
   readonly name: string
   readonly run: Recorded
-  /** The fragment of the page's address. */
+  /** The URL fragment. */
   readonly address?: string
-  /** What is in the picture; the first screen if absent. */
+  /** The CSS selector of the section to capture. If absent, the first screen is captured. */
   readonly section?: string
   readonly height?: number
 }
@@ -29,9 +29,9 @@ const pictures: readonly Picture[] = [
 ]
 
 const folder = join(import.meta.dirname, '../docs/report')
-/** Charts are filled when they are in view. */
+/** A tall viewport, because charts render only when they are in view. */
 const HIGH = 4000
-/** Larger ones would make the repository heavy. */
+/** Larger screenshots would bloat the repository. */
 const BYTES_MAX = 200_000
 
 const take = async (browser: Browser, picture: Picture, scheme: 'light' | 'dark', html: string) => {
@@ -41,7 +41,7 @@ const take = async (browser: Browser, picture: Picture, scheme: 'light' | 'dark'
   })
   await page.goto(`file://${html}#${picture.address ?? ''}`)
   await page.waitForSelector('#rate canvas')
-  // What follows the window does so when it has come to rest.
+  // Views that follow the time window update only after a delay.
   await page.waitForTimeout(500)
   const path = join(folder, `${picture.name}-${scheme}.png`)
   await shoot(page, picture, path)

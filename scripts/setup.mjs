@@ -1,7 +1,6 @@
 /**
- * What `npm start` and `npm test` do first, on a fresh clone as on an old one: dependencies, the build,
- * and a container engine where it was asked for. Needs nothing but Node: it runs before anything is
- * installed.
+ * The set-up for `npm start` and `npm test`: installs dependencies, builds, and installs Docker if that is allowed. Imports
+ * only Node modules, because it runs before anything is installed.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
@@ -22,23 +21,26 @@ export const tryToRun = (command, args, { env = {}, stdio = 'inherit', shell = f
   return status ?? (signal === 'SIGINT' || signal === 'SIGTERM' ? 130 : 253)
 }
 
-/** Like `tryToRun`, but ends everything when the command fails. */
+/** Like `tryToRun`, but exits this process if the command fails. */
 export const run = (command, args, options) => {
   const status = tryToRun(command, args, options)
   if (status !== 0) process.exit(status)
 }
 
-/** On Windows, npm is a batch file, which only a shell can start. Standard output is left to what comes after. */
+/**
+ * On Windows, npm is a batch file, which only a shell can start. Its output goes to stderr, to keep stdout for the main
+ * command.
+ */
 const npm = (words) => run(`npm ${words}`, [], { shell: true, stdio: ['ignore', 2, 2] })
 
 const modified = (path) => (existsSync(join(root, path)) ? statSync(join(root, path)).mtimeMs : 0)
 
-/** Whether this machine may be given an engine without asking. */
+/** Whether Docker may be installed on this machine without asking. */
 const mayInstall = () =>
   process.platform === 'linux' &&
   (process.env.CI === 'true' || process.env.SCHISM_INSTALL_DOCKER === '1')
 
-/** Installs what the clone lacks, and builds it. */
+/** Installs the dependencies if they are missing or outdated, then builds. */
 export const build = () => {
   if (modified('node_modules/.package-lock.json') < modified('package-lock.json')) {
     console.error('installing dependencies…')
@@ -48,7 +50,7 @@ export const build = () => {
   npm('run --silent build')
 }
 
-/** Brings the clone to where schism runs. Resolves with the reason why no engine can be used, or undefined if one answers. */
+/** Builds schism and, if allowed, installs Docker. Returns the reason why Docker is unavailable, or undefined if it responds. */
 export const setUp = async () => {
   build()
   const { whyNoEngine } = await import('../dist/harness/cluster/docker/engine.js')

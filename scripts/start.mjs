@@ -1,7 +1,7 @@
 /**
- * `npm start`: from a fresh clone to the first known answer. If containers work: Redis with Sentinel promises
- * no more than best effort; half a minute with a partition shows acknowledged writes that are gone. If they do not:
- * a Raft whose leader answers reads without asking whether it still leads, hunted in a simulation and made small.
+ * `npm start`: takes a fresh clone to its first violation. If containers work, it partitions Redis with Sentinel for half a
+ * minute, which loses acknowledged writes. Otherwise it simulates a Raft whose leader serves reads without confirming its
+ * leadership, and finds and minimizes a stale read.
  */
 import { setUp, tryToRun } from './setup.mjs'
 
@@ -21,7 +21,7 @@ const simulate = (reason) => {
 }
 
 const runContainers = async () => {
-  // An engine may answer and still be unable to start a container, or to cut a link.
+  // Docker may respond and still be unable to start a container or to cut a network link.
   const { missing } = await import(probe.href)
   const obstacle = await missing().catch((error) => error.message)
   if (obstacle !== undefined) return simulate(obstacle)

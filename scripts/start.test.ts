@@ -17,7 +17,7 @@ writeFileSync(join(clone, 'package.json'), '{ "scripts": { "build": "exit 0" } }
 mkdirSync(join(clone, 'bin'))
 writeFileSync(join(clone, 'bin/schism.mjs'), `console.log(process.argv.slice(2).join(' '))`)
 
-test('npm start simulates, and says why in one line, if the engine answers but does not work', async ({
+test('npm start falls back to a simulation, with a one-line reason, if Docker responds but does not work', async ({
   onTestFinished,
 }) => {
   const engine = createServer(({ url }, response) =>

@@ -1,6 +1,7 @@
 /**
- * Two schisms in different PID namespaces share one engine, as CI jobs in containers do. One run goes on, while the other
- * is killed at random moments. The first must stay valid, and what the dead ones left must be removed in the end. Needs root.
+ * Checks that two controllers in different PID namespaces can share one Docker engine, as CI jobs in containers do. One runs
+ * to completion, while the other is repeatedly killed at random moments. The surviving run must be valid, and `schism clean`
+ * must eventually remove everything that the killed runs left behind. Needs root.
  *
  *   node scripts/two-controllers.mjs [times]
  */
@@ -18,7 +19,7 @@ const job = `two-controllers-${process.pid}`
 
 /** Long enough for the start of a cluster, some faults and its removal. */
 const LIFE_MS = 15_000
-/** schism leaves a run of another namespace alone for a minute. */
+/** How long to wait for the clean-up. schism does not remove a run from another namespace for a minute. */
 const PATIENCE_MS = 150_000
 
 const startElsewhere = (...args) =>

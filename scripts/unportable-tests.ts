@@ -1,6 +1,6 @@
 /**
- * Test files that are left out on macOS and Windows, because the tests themselves need what these systems lack. The lists come
- * from a run under Wine and from reading, so a real machine may add to them.
+ * Test files that are skipped on macOS and Windows, because the tests themselves need features that these systems lack. The
+ * lists come from a run under Wine and from reading the code, so they may be incomplete.
  */
 
 /** They use /proc, 127.0.0.2, GNU tar, or the programs for Linux containers. */
@@ -39,7 +39,7 @@ const posixOnly = [
   'harness/node/{journal,world}',
 ]
 
-/** Patterns for Vitest's `exclude`. Names them on the terminal, so that nobody takes a part of the suite for all of it. */
+/** Returns patterns for Vitest's `exclude`, and prints them so that a partial run is not mistaken for the full suite. */
 export const listUnportableTests = (): readonly string[] => {
   const { platform } = process
   if (platform === 'linux') return []

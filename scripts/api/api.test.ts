@@ -1,4 +1,4 @@
-/** The public API: every entry in `exports` of package.json, as the last `npm run build` left it. */
+/** Tests the public API, which is every entry in `exports` of package.json. Uses the output of the last `npm run build`. */
 import { rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
@@ -32,11 +32,11 @@ const describeApi = (): string => {
   return [title, ...sections, block('Not exported, but part of the types above', others)].join('\n')
 }
 
-test('exports lists its entries by name', () => {
+test('the exports of package.json contain no wildcards', () => {
   expect(Object.keys(manifest.exports).filter((name) => name.includes('*'))).toEqual([])
 })
 
-test('the API is that of the snapshot', async () => {
+test('the public API matches its snapshot', async () => {
   await expect(
     describeApi(),
     'The public API differs from corpus/snapshots/api.md. If you meant that: npm run build && npx vitest run scripts/api/api.test.ts -u',
@@ -58,7 +58,7 @@ test('each exported value has a docstring, and each function an example that use
   ).toEqual([])
 })
 
-test('the types import only packages that a user has', () => {
+test('the public types import only dependencies, peer dependencies and Node modules', () => {
   const installed = { ...manifest.dependencies, ...manifest.peerDependencies }
   const missing = [...listImported().packages]
     .filter(([name]) => !name.startsWith('node:') && !(name in installed))
@@ -86,7 +86,7 @@ describe('the examples in docstrings', async () => {
     expect(await compile(project, { ...options, noEmit: true }), advice).toEqual([])
   })
 
-  test('run', async () => {
+  test('run without errors in plain Node', async () => {
     const plain = examples.filter(({ needs }) => needs === 'node')
     expect(plain.length).toBeGreaterThan(0)
     expect(await runExamples(project, plain, 150_000), advice).toBeUndefined()
@@ -94,7 +94,7 @@ describe('the examples in docstrings', async () => {
 
   for (const { name } of examples.filter(({ needs }) => needs === 'vitest'))
     describe(name, async () => {
-      // An example may declare tests of its own, which is possible only now.
+      // An example may declare its own tests, so it must be loaded while vitest collects tests.
       const loaded = import(join(project, `${name}.js`))
       await loaded.catch(() => {})
       test('loads in vitest', () => loaded)

@@ -1,6 +1,6 @@
 /**
- * Reads the package's declaration files: what each entry exports, and all types that this reaches. API Extractor would
- * do that too, but it brings a second compiler of an older version, and runs it anew for each entry.
+ * Reads the package's declaration files to find each entry point's exports and all types that they reference. API Extractor
+ * could do this too, but it installs a second, older compiler and reruns it for each entry point.
  */
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -37,7 +37,7 @@ const kindOf = (node) => {
   return isCallable || type?.type === 'TSFunctionType' ? 'function' : 'value'
 }
 
-/** A type of another file may also be named without an import statement. Such a use is `FILE#NAME`. */
+/** Lists the names that a statement references. An inline `import(…)` type is listed as `FILE#NAME`. */
 const listUses = (program, statement) => {
   const uses = []
   const leftmost = (name) => name.name ?? leftmost(name.left ?? name.object)
@@ -137,7 +137,10 @@ const listExportNames = (file) => {
 export const listExports = (file) =>
   [...new Set(listExportNames(file))].toSorted().map((name) => [name, findExport(name, file)])
 
-/** @type {(declarations: Declaration[]) => Declaration[]} these, and all that they mention */
+/**
+ * Adds every declaration that the given ones reference, directly or indirectly.
+ * @type {(declarations: Declaration[]) => Declaration[]}
+ */
 export const listReached = (declarations) => {
   const reached = new Set(declarations)
   for (const { uses, file } of reached)
@@ -145,7 +148,11 @@ export const listReached = (declarations) => {
   return [...reached]
 }
 
-/** @type {() => { files: string[], packages: Map<string, string> }} what a compiler reads for all entries; package → a file that imports it */
+/**
+ * Lists the declaration files and packages that the entry points import, transitively. Each package maps to a file that
+ * imports it.
+ * @type {() => { files: string[], packages: Map<string, string> }}
+ */
 export const listImported = () => {
   const files = new Set(entries.map(({ types }) => types))
   const packages = new Map()

@@ -1,4 +1,4 @@
-/** Makes a user's project from the examples in the docstrings of the built package, and runs them. */
+/** Extracts the examples from the docstrings of the built package into a project like a user's, and runs them. */
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -7,7 +7,7 @@ import { root } from '../setup.mjs'
 import { entries, listImported } from './declarations.mjs'
 
 export interface Example {
-  /** Its file without an ending, named after the source file and the declaration. */
+  /** The example's file name without an extension, derived from the source file and the declaration. */
   readonly name: string
   readonly code: string
   /** An example for Jest is only type-checked, because Jest is not installed. */
@@ -26,7 +26,7 @@ const findNeeds = (code: string): Example['needs'] => {
   return /['"](schism\/)?vitest['"]/.test(code) ? 'vitest' : 'node'
 }
 
-/** A docstring, and the name of what follows it. */
+/** Matches a docstring and the name of the declaration after it. */
 const DOCSTRING =
   /(\/\*\*[\s\S]*?\*\/)\s*(?:(?:export|declare|readonly|const|function|class|interface|type) )*(\w*)/g
 
@@ -57,7 +57,10 @@ export const writeProject = (examples: readonly Example[]) => {
   return { folder, project }
 }
 
-/** Compiles the project strictly, with the declaration files too. @returns the errors, except those inside other packages */
+/**
+ * Compiles the project in strict mode, and checks the declaration files too.
+ * @returns the errors, except those inside other packages
+ */
 export const compile = async (project: string, options: object): Promise<readonly string[]> => {
   const compilerOptions = {
     target: 'ES2023',
@@ -80,8 +83,8 @@ export const compile = async (project: string, options: object): Promise<readonl
 }
 
 /**
- * Runs compiled examples one after the other in one process, which must then end by itself.
- * @returns what it printed if it failed; else undefined
+ * Runs the compiled examples in sequence in one process, which must then exit on its own.
+ * @returns the output of the process if it failed, otherwise undefined
  */
 export const runExamples = async (
   project: string,
