@@ -1,6 +1,6 @@
 /**
- * What every system must do on a real cluster without faults, and what its clients may say when its
- * primary freezes or dies. Finds the systems by itself: a new one is tested by being there.
+ * Checks every system on a real cluster: basic operations without faults, and the outcomes that clients report when the
+ * primary is paused or killed. Systems come from the catalog, so a new one is tested automatically.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -24,15 +24,15 @@ const READY_MS = 60_000
 const { systems } = await loadCatalog()
 
 /**
- * Systems of our own share what runs them in containers, so these stand for all: each takes half a minute. With
- * the options that keep a busy machine from changing leaders by itself.
+ * The reference systems share their container runtime and each takes half a minute, so only these are tested. The options
+ * prevent spurious elections on a busy machine.
  */
 const examples: Readonly<Record<string, OptionValues>> = { raft: { 'election-ms': 1000 } }
 /** Longer timeouts, so that a busy machine does not make a system give up or fail over by itself. */
 const patient: Readonly<Record<string, OptionValues>> = {
   tarantool: { 'synchro-timeout-ms': 20000 },
 }
-/** What lets every node read what was acknowledged, where that is not stock. */
+/** Options that make acknowledged writes readable on every node, for systems whose defaults do not. */
 const everyNodeReads: Readonly<Record<string, OptionValues>> = { galera: { 'sync-wait': 15 } }
 /** Systems whose primary stays the same, even when it is killed. */
 const withoutFailover: ReadonlySet<string> = new Set(['tarantool'])
@@ -50,12 +50,12 @@ describe.each(tested)('%s', (systemName, system) => {
     ...patient[systemName],
     ...everyNodeReads[systemName],
   }
-  /** Where every node does the same, the first one stands for the others. */
+  /** In a leaderless system, the first node stands in for the primary. */
   const isEqual = system.primaries === undefined
   const serving = (): readonly ClusterNode[] => cluster.nodes.filter(({ serves }) => serves)
   const nodeCalled = (name: string): ClusterNode => cluster.nodes.find((n) => n.name === name)!
 
-  /** Runs some work with a client of its own. */
+  /** Runs `work` with a new client. */
   const using = async <T>(
     type: DataType,
     node: ClusterNode,
@@ -93,7 +93,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   if (speaks(system, 'register'))
-    it('keeps registers that every node reads', async () => {
+    it('reads a register on one node after writing it on another', async () => {
       const [first, last] = [serving()[0]!, serving().at(-1)!]
       await using('register', first, async (invoke) => {
         expect(await invoke({ f: 'read', key: 'a', value: null })).toBeNull()
@@ -108,7 +108,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   if (speaks(system, 'register'))
-    it('tells what a failed compare-and-set saw', () =>
+    it('reports the actual value when a compare-and-set fails', () =>
       using('register', serving()[0]!, async (invoke) => {
         const onNothing = await failureOf(invoke({ f: 'cas', key: 'c', value: [1, 2] }))
         expect(onNothing).toBeInstanceOf(Refused)
@@ -120,7 +120,7 @@ describe.each(tested)('%s', (systemName, system) => {
       }))
 
   if (speaks(system, 'set'))
-    it('keeps sets that every node reads', async () => {
+    it('reads a set on one node after adding to it on another', async () => {
       await using('set', serving()[0]!, async (invoke) => {
         expect(await invoke({ f: 'read', value: null })).toEqual([])
         for (const value of [3, 14, 100]) expect(await invoke({ f: 'add', value })).toBe(value)
@@ -132,7 +132,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   if (speaks(system, 'list-append'))
-    it('keeps lists that transactions append to and read', async () => {
+    it('appends to and reads lists in transactions', async () => {
       await using('list-append', serving()[0]!, async (invoke) => {
         const seen = [
           ['append', 1, 3],
@@ -154,7 +154,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   if (speaks(system, 'rw-register'))
-    it('keeps registers that transactions write and read', async () => {
+    it('writes and reads registers in transactions', async () => {
       await using('rw-register', serving()[0]!, async (invoke) => {
         const seen = [
           ['w', 1, 3],
@@ -172,7 +172,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   if (speaks(system, 'bank'))
-    it('moves money and neither makes nor loses it', async () => {
+    it('preserves the total balance and rejects an overdraft', async () => {
       const open: Call = { f: 'open', value: { a: 10, b: 1 } }
       await using('bank', serving()[0]!, async (invoke) => {
         await invoke(open)
@@ -190,7 +190,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   if (speaks(system, 'predicate'))
-    it('adds a row where a transaction finds none', async () => {
+    it('inserts a row only if the transaction finds none', async () => {
       const insert = (table: string, row: number): Call => ({
         f: 'insert',
         key: 1,
@@ -206,7 +206,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   if (speaks(system, 'lock'))
-    it('gives a lock to one at a time', async () => {
+    it('grants a lock to one client at a time', async () => {
       const acquire: Call = { f: 'acquire', key: 'a', value: { ttlMs: 60_000 } }
       const release: Call = { f: 'release', key: 'a', value: null }
       await using('lock', serving()[0]!, async (one) => {
@@ -222,7 +222,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   if (speaks(system, 'queue'))
-    it('keeps a queue that every node serves', async () => {
+    it('dequeues on one node, in order, the elements enqueued on another', async () => {
       const dequeue: Call = { f: 'dequeue', value: null }
       await using('queue', serving()[0]!, async (invoke) => {
         expect(await invoke(dequeue)).toBeNull()
@@ -235,7 +235,7 @@ describe.each(tested)('%s', (systemName, system) => {
     })
 
   if (speaks(system, 'log'))
-    it('keeps a log that every node reads in order', async () => {
+    it('polls on one node, in order, the messages sent on another', async () => {
       await using('log', serving()[0]!, async (invoke) => {
         for (const message of [3, 14, 5]) await invoke({ f: 'send', value: [['send', 0, message]] })
       })
@@ -253,14 +253,14 @@ describe.each(tested)('%s', (systemName, system) => {
       })
     })
 
-  // What follows asks a register whether it is all still there.
+  // The remaining tests use a register to check that data survives.
   if (!speaks(system, 'register')) return
 
-  it('claims nothing about a write to a frozen primary', async () => {
+  it('reports a timed-out write to a paused primary as indefinite', async () => {
     await using('register', nodeCalled(primary), async (invoke) => {
       await invoke({ f: 'write', key: 'frozen', value: 1 })
       await cluster.processes!.pause([primary])
-      // Mostly shorter than it takes to elect another primary: this one goes on as it was.
+      // The timeout is usually shorter than an election, so the primary keeps its role.
       const outcome = await invoke(
         { f: 'write', key: 'frozen', value: 2 },
         AbortSignal.timeout(300),
@@ -275,7 +275,7 @@ describe.each(tested)('%s', (systemName, system) => {
     expect([1, 2]).toContain(value)
   })
 
-  // What a killed node among equals comes back to is shown below, by all of them.
+  // Leaderless systems skip this test. The next one, which kills all nodes, covers their recovery.
   const alone = system.sizes.default === 1 || withoutFailover.has(systemName)
   const replaced = alone ? 'takes' : 'has another primary when its primary is killed, and takes'
   if (!isEqual)
@@ -319,7 +319,7 @@ describe.each(tested)('%s', (systemName, system) => {
         })
     })
 
-  it('serves again with its data when all of it was killed', async () => {
+  it('keeps its data when all nodes are killed and restarted', async () => {
     const names = cluster.nodes.map(({ name }) => name)
     await using('register', serving()[0]!, (invoke) =>
       invoke({ f: 'write', key: 'kept', value: 5 }),

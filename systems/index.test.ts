@@ -1,4 +1,4 @@
-/** Built-in systems as parts. docs/extending.md, which a test follows, runs one in containers. */
+/** Tests the built-in systems as parts. The test of docs/extending.md runs one in containers. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { withParts } from '../harness/index.ts'
@@ -11,7 +11,7 @@ test('the entry imports systems and clients only on demand', () => {
   expect(text.match(/^\S.* from '.*'/gm)).toEqual(["} from '../harness/index.ts'"])
 })
 
-test('a part starts as it does alone, with its own version and options, and takes no clients', async () => {
+test('a part keeps its own configuration, version and options, and serves no clients', async () => {
   const part = await redisSentinel({ version: '8.0', options: { 'down-after-ms': 777 } })
   const system = withParts(own, { redis: part })
   const peers = system.members(1).map((member) => ({ ...member, address: member.name }))
@@ -24,7 +24,7 @@ test('a part starts as it does alone, with its own version and options, and take
   expect(system.imageOf!(peers[0]!)).toBeUndefined()
 })
 
-test('wrong parts are refused', async () => {
+test('withParts rejects duplicate node names, an unsupported size, and a part that was not awaited', async () => {
   const [a, b] = [await etcd(), await nats()]
   expect(() => withParts(own, { a, b })).toThrow('part a and the part b both have a node named n1')
   expect(() => withParts(own, { a: { ...a, nodes: 99 } })).toThrow('part a: found 99 nodes')

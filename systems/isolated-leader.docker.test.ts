@@ -1,4 +1,4 @@
-/** What sets strict and relaxed reads apart, shown by one isolated leader. */
+/** Isolates the leader to show the difference between strict and relaxed reads. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../harness/cluster/cluster.ts'
 import { dockerCluster } from '../harness/cluster/docker/docker.ts'
@@ -38,7 +38,7 @@ describe.each([
   })
   afterAll(() => cluster?.down())
 
-  it('answers relaxed reads with what is no longer true, and strict ones not at all', async () => {
+  it('serves stale data to relaxed reads, and does not answer strict reads', async () => {
     const strict = await open(leader)
     const relaxed = await open(leader, relaxedReads)
     await strict.invoke({ f: 'write', key: 1, value: 1 }, never)

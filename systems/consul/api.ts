@@ -1,6 +1,6 @@
 /**
- * Consul's HTTP API, on one connection and without retries. A server that does not lead forwards requests to the leader. Values
- * are in base64 in answers, and plain in requests.
+ * A client for Consul's HTTP API, on one connection and without retries. Followers forward requests to the leader. Values are
+ * base64 in responses and plain text in requests, except in transactions.
  */
 import { type ClientContext, type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { parseJson } from '../shared/clients.ts'
@@ -13,7 +13,7 @@ export interface Entry {
   readonly Key: string
   readonly Value: string | null
   readonly ModifyIndex: number
-  /** How often its lock was acquired. */
+  /** How many times the key's lock has been acquired. */
   readonly LockIndex: number
   /** The session that holds its lock. */
   readonly Session?: string
@@ -29,13 +29,13 @@ export interface Operation {
   readonly Session?: string
 }
 
-/** An error that Consul answered, with its message. */
+/** An error response from Consul. */
 export class ConsulError extends Error {
   override readonly name = 'ConsulError'
 }
 
 export class Api extends HttpConnection {
-  /** Added to each read: the consistency mode. */
+  /** The query parameter that sets the consistency mode of each read. */
   private readonly mode: string
 
   constructor(
@@ -53,7 +53,7 @@ export class Api extends HttpConnection {
     return parseJson(body) as Reply
   }
 
-  /** Asks a server about itself. @throws as `put` */
+  /** Sends a GET request, for example for the server's status. @throws as `put` */
   async ask<Reply>(path: string, signal: AbortSignal): Promise<Reply> {
     const { status, body } = await this.request('GET', path, undefined, signal)
     if (status !== 200) throw new ConsulError(body.trim())
@@ -61,8 +61,9 @@ export class Api extends HttpConnection {
   }
 
   /**
-   * Performs all operations at once, or none. @returns the entries after the operations that have one
-   * @throws DefiniteError when one of them is impossible; as `put`
+   * Applies the operations atomically.
+   * @returns the entries of those operations that return one
+   * @throws DefiniteError when the transaction is rolled back; otherwise as `put`
    */
   async transact(operations: readonly Operation[], signal: AbortSignal): Promise<readonly Entry[]> {
     const content = operations.map((KV) => ({ KV }))
@@ -77,8 +78,10 @@ export class Api extends HttpConnection {
   }
 
   /**
-   * Reads entries, or only their keys. @param query says which ones: `NAME?`, `PREFIX?recurse`, `PREFIX?keys`
-   * @returns them, and the index of the last change. @throws as `put`
+   * Reads entries, or only their keys.
+   * @param query `NAME?`, `PREFIX?recurse` or `PREFIX?keys`
+   * @returns the matches, and the index of the last change
+   * @throws as `put`
    */
   async read<Found = Entry>(
     query: string,
@@ -94,7 +97,7 @@ export class Api extends HttpConnection {
   }
 }
 
-/** The message in the answer to a transaction that was rolled back. */
+/** Extracts the error messages from the response to a rolled-back transaction. */
 const reasonIn = (body: string): string => {
   const { Errors } = JSON.parse(body) as { readonly Errors: readonly { readonly What: string }[] }
   return Errors.map(({ What }) => What).join(', ')

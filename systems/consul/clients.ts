@@ -48,6 +48,6 @@ export const openSet = async ({ node, options }: ClientContext): Promise<Client<
   return clientOn(api, elements, classifyError)
 }
 
-/** Null: never written. */
+/** Returns null for a register that was never written. */
 const valueIn = (entry: Entry | undefined): number | null =>
   entry === undefined ? null : parseWhole(decode(entry.Value))

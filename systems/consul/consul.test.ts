@@ -12,14 +12,14 @@ describe("Consul's errors", () => {
     'No cluster leader',
     'rpc error making call: node is not the leader',
     'rpc error getting client: failed to get conn: dial tcp 198.18.0.11:0->198.18.0.12:8300: connect: connection refused',
-  ])('prove that nothing happened: %s', (message) => {
+  ])('are definite: %s', (message) => {
     expect(classifyError(new ConsulError(message))).toBeInstanceOf(DefiniteError)
   })
 
   it.each([
     'rpc error making call: leadership lost while committing log',
     'rpc error making call: EOF',
-  ])('prove nothing: %s', (message) => {
+  ])('are indefinite: %s', (message) => {
     expect(classifyError(new ConsulError(message))).not.toBeInstanceOf(DefiniteError)
   })
 })
@@ -27,7 +27,7 @@ describe("Consul's errors", () => {
 describe("Consul's compare-and-set", () => {
   const loopback = new Loopback()
   afterEach(() => loopback.stop())
-  /** A server whose one key has a value, and has changed when a client writes to it. */
+  /** Opens a client of a fake server that returns `value` for every read and rejects every conditional write. */
   const open = async (value: number) => {
     const entry = { Key: 'register/1', Value: encode(String(value)), ModifyIndex: 7, LockIndex: 0 }
     const server = createServer(({ method }, answer) =>
@@ -37,14 +37,14 @@ describe("Consul's compare-and-set", () => {
   }
   const call: RegisterCall = { f: 'cas', key: 1, value: [5, 6] }
 
-  it('tells what it saw instead', async () => {
+  it('reports the actual value on a mismatch', async () => {
     const client = await open(4)
     const error = await failureOf(client, call)
     expect((error as Refused).value).toEqual([5, 6, 4])
     await client.close()
   })
 
-  it('claims no value of a register that has changed since', async () => {
+  it('fails without reporting a value if the register changes after the read', async () => {
     const client = await open(5)
     const error = await failureOf(client, call)
     expect(error).toBeInstanceOf(DefiniteError)

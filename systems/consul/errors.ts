@@ -1,14 +1,14 @@
 /**
- * The errors of Consul that prove that a request was not applied and never will be: those from before the leader appends it to
- * its log (agent/consul/rpc.go of Consul 1.8, api.go of hashicorp/raft 1.1).
+ * Classifies Consul's errors. An error is definite only if it occurs before the leader appends the request to its log
+ * (agent/consul/rpc.go of Consul 1.8, api.go of hashicorp/raft 1.1).
  */
 import { DefiniteError } from '../../harness/index.ts'
 import { neverConnected } from '../shared/http.ts'
 import { ConsulError } from './api.ts'
 
 /**
- * Missing are "leadership lost while committing log", "timed out enqueuing operation" and errors of the connection to the leader:
- * the request may still be applied.
+ * Deliberately omits "leadership lost while committing log", "timed out enqueuing operation" and errors on the connection to
+ * the leader: the request may still be applied.
  */
 const notAppended: readonly RegExp[] = [
   // The server knew no leader for seven seconds.
@@ -16,7 +16,7 @@ const notAppended: readonly RegExp[] = [
   // The server that got the request no longer leads.
   /node is not the leader$/,
   /leadership transfer in progress$/,
-  // The server does not reach the leader.
+  // The server cannot reach the leader.
   /rpc error getting client: /,
 ]
 

@@ -1,6 +1,6 @@
 /**
- * When Consul is ready, and which server leads. It is ready when all servers name the same leader, know all others, and answer a
- * consistent read. In a partition two servers may say that they lead.
+ * Readiness and leader checks for Consul. It is ready when all servers report the same leader, know each other, and answer a
+ * consistent read. During a partition, two servers may both claim to be the leader.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { findPrimaries, type Limits, withConnection, withName } from '../shared/health.ts'
@@ -10,7 +10,7 @@ import { API_PORT, Api } from './api.ts'
 const READY_LIMIT_MS = 500
 const STATUS_LIMIT_MS = 300
 
-/** What a server says about itself. */
+/** The response of /v1/agent/self. */
 interface Self {
   readonly Stats: {
     readonly consul: { readonly leader: string; readonly leader_addr: string }
@@ -53,7 +53,7 @@ export const unready = ({ consul, raft }: Self['Stats'], expected: number): stri
   return others === expected - 1 ? undefined : `knows ${others} of ${expected - 1} other servers`
 }
 
-/** Asks one server on a new connection. @throws errors that begin with its name */
+/** Queries one server on a new connection. @throws errors prefixed with the server's name */
 const ask = <T>(
   node: ClusterNode,
   limits: Limits,

@@ -44,7 +44,7 @@ export default defineSystem({
   spec,
   hasAllInDataFolder: true,
   ready,
-  // After a partition, servers look for each other only every 30 seconds, and one that was removed meanwhile joins again.
+  // After a partition, servers try to reconnect only every 30 seconds, and a server that was removed meanwhile must rejoin.
   readyMs: 120_000,
   primaries,
   wallTime,

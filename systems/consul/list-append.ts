@@ -1,6 +1,6 @@
 /**
- * Transactions on lists, each in one key. The client reads the lists one after the other. One transaction of Consul then writes
- * the changed ones, if none has changed since it was read.
+ * List-append with optimistic concurrency control, one key per list. The client reads the lists one by one. It then writes
+ * the modified lists in one Consul transaction, which fails if any list has changed since it was read.
  */
 import type {
   Client,

@@ -1,6 +1,6 @@
 /**
- * Consul's locks. A session holds the lock of a key until it releases it or ends. The sessions have no health checks, which would
- * end them when other servers do not reach the client's server: only the lease counts.
+ * Consul's locks. A session holds a key's lock until it releases the lock or ends. Sessions have no health checks, so only
+ * the lease can expire them: a health check would end a session as soon as the client's server is partitioned away.
  */
 import {
   type Client,
@@ -48,7 +48,7 @@ const acquire = async (
     const [entry] = await api.transact([{ Verb: 'lock', Key: key, Session: session }], signal)
     return { session, token: entry!.LockIndex }
   } catch (error) {
-    // A session that has ended can no longer get the lock.
+    // The acquire may still be in flight. Destroying the session ensures that it cannot succeed later.
     await end(api, session, signal)
     throw error instanceof DefiniteError ? error : new DefiniteError(String(error))
   }

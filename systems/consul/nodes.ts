@@ -1,4 +1,4 @@
-/** How Consul's servers start. A restarted one finds its data, and ignores how many servers the first cluster has. */
+/** How Consul's servers start. A restarted server finds its data and ignores `bootstrap_expect`. */
 
 import type { NodeSpec, Peer } from '../../harness/index.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'

@@ -1,6 +1,6 @@
 /**
- * Watches as blocking queries, which return all keys with a prefix once one of them has changed. Consul keeps no history: a query
- * shows the latest state. So each transaction creates one key, whose name tells its changes, and every watch starts now.
+ * Implements watches with blocking queries, which return all keys under a prefix once any of them changes. Consul keeps no
+ * history, so each transaction creates one key whose name encodes its changes. Every watch starts at the current revision.
  */
 import { setTimeout } from 'node:timers/promises'
 import {
@@ -16,7 +16,7 @@ import { classifyError } from './errors.ts'
 
 const PREFIX = 'watch/'
 
-/** Pause between two queries, ms, as Consul's documentation advises: each returns all keys. */
+/** Pause between queries, ms. Consul's documentation advises rate limiting, and each query returns all keys. */
 const PAUSE_MS = 50
 
 export const openWatch = async ({ node, options }: ClientContext): Promise<Client<WatchCall>> => {
@@ -27,7 +27,7 @@ export const openWatch = async ({ node, options }: ClientContext): Promise<Clien
   }
   const perform = onWatchedKeys({
     write: async (changes, signal) => {
-      // A key that is written again with the same value keeps its revision.
+      // The timestamp makes the key unique: rewriting a key with the same value would not change its revision.
       const key = `${PREFIX}${nameOf(changes)}${monotonicMs()}`
       const [entry] = await api.transact([{ Verb: 'set', Key: key }], signal)
       return { changes, revision: entry!.ModifyIndex }

@@ -1,4 +1,4 @@
-/** The client against servers that answer, hang up or hang, on loopback: what it then claims. */
+/** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 import { createServer, type RequestListener } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
@@ -16,7 +16,7 @@ const never = new AbortController().signal
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
 
 describe("etcd's client", () => {
-  it('claims nothing about a request whose connection broke, and does not repeat it', async () => {
+  it('reports a request as indefinite when the connection breaks, and does not retry it', async () => {
     const { context, requests } = await serve((_, response) => response.destroy())
     const client = await openRegister(context)
     const error = await failureOf(client, write)
@@ -25,7 +25,7 @@ describe("etcd's client", () => {
     await client.close()
   })
 
-  it('claims nothing about a request that was aborted on its way', async () => {
+  it('reports a request that is aborted in flight as indefinite', async () => {
     const { context, requests } = await serve(() => {})
     const client = await openRegister(context)
     const abort = new AbortController()
@@ -35,7 +35,7 @@ describe("etcd's client", () => {
     await client.close()
   })
 
-  it('knows that nothing was sent when nobody listens', async () => {
+  it('reports a definite failure when the connection is refused', async () => {
     const { context } = await serve(() => {})
     await loopback.stop()
     const client = await openRegister(context)
@@ -43,14 +43,14 @@ describe("etcd's client", () => {
     await client.close()
   })
 
-  it('takes a refusal from before the proposal as definite', async () => {
+  it('reports a rejection before the Raft proposal as definite', async () => {
     const { context } = await serve(answer({ error: 'etcdserver: too many requests' }, 429))
     const client = await openRegister(context)
     expect(await failureOf(client, write)).toBeInstanceOf(DefiniteError)
     await client.close()
   })
 
-  it('tells what a failed compare-and-set saw: succeeded is absent when false', async () => {
+  it('treats a missing succeeded field as a failed compare-and-set, and reports the actual value', async () => {
     const kvs = [{ key: encode('register/1'), value: encode('7') }]
     const { context } = await serve(
       answer({ header: {}, responses: [{ response_range: { header: {}, kvs } }] }),
@@ -93,7 +93,7 @@ describe('a command of a plan', () => {
 const loopback = new Loopback()
 afterEach(() => loopback.stop())
 
-/** A server with one behaviour, and the bodies of the requests it got. */
+/** Starts a fake server that records the request bodies. */
 const serve = async (
   listener: RequestListener,
 ): Promise<{ readonly context: ClientContext; readonly requests: readonly string[] }> => {

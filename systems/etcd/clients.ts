@@ -22,7 +22,7 @@ export const openRegister = async (context: ClientContext): Promise<Client<Regis
 }
 
 const SET_PREFIX = 'set/'
-/** The first key after all that start with the prefix: `0` follows `/`. */
+/** The exclusive end of the prefix's range: `0` follows `/` in ASCII. */
 const SET_END = 'set0'
 
 export const openSet = async (context: ClientContext): Promise<Client<SetCall>> => {
@@ -48,7 +48,7 @@ export class Session extends Gateway {
     this.prefix = namespace === undefined ? '' : `${namespace}/`
   }
 
-  /** A key as requests have it. */
+  /** Adds the namespace prefix and encodes the key in base64. */
   keyOf(name: string): string {
     return encode(this.prefix + name)
   }
@@ -57,7 +57,7 @@ export class Session extends Gateway {
     return this.call('/v3/kv/range', { ...request, serializable: this.serializable }, signal)
   }
 
-  /** Several keys at one revision. */
+  /** Reads several keys at one revision. */
   ranges(keys: readonly string[], signal: AbortSignal): Promise<TxnReply> {
     const success = keys.map((key) => ({
       requestRange: { key, serializable: this.serializable },
@@ -80,13 +80,13 @@ const compareAndSet = (key: string, from: number, to: number): object => ({
   failure: [{ requestRange: { key } }],
 })
 
-/** The value in the answer about one key; null when the key was never written. */
+/** Extracts a register's value from a range response; null when the key was never written. */
 export const registerValue = (reply: RangeReply | undefined): number | null => {
   if (reply === undefined) throw new Error('the answer lacks the range that was asked for')
   const value = reply.kvs?.[0]?.value
   return wholeOrNull(value && decode(value))
 }
 
-/** The elements in the answer about all keys of the set. */
+/** Extracts the set's elements from a range response. */
 export const elementsOf = (reply: RangeReply): readonly number[] =>
   (reply.kvs ?? []).map(({ key }) => parseWhole(decode(key).split(SET_PREFIX)[1]))

@@ -10,9 +10,9 @@ import { decode, encode, Gateway } from './gateway.ts'
 interface Request {
   readonly to: string
   readonly body?: object
-  /** How often it is sent; the last answer counts. */
+  /** How many times to send the request. Only the last response is returned. */
   readonly times?: number
-  /** Pause after each, ms. */
+  /** Pause after each request, ms. */
   readonly pauseMs?: number
 }
 

@@ -44,13 +44,13 @@ describe('an etcd error is indefinite', () => {
     Object.assign(new Error('other side closed'), { code: 'UND_ERR_SOCKET' }),
     new DOMException('This operation was aborted', 'AbortError'),
     new SyntaxError('Unexpected end of JSON input'),
-    // The same words from somebody else prove nothing.
+    // The same message proves nothing unless it comes from etcd.
     new Error('raft proposal dropped'),
   ])('when it may have been proposed: $message', (error) => {
     expect(classifyError(error)).toBe(error)
   })
 
-  it('when it is no error at all', () => {
+  it('when the thrown value is not an Error', () => {
     expect(classifyError('raft proposal dropped')).toBe('raft proposal dropped')
   })
 })

@@ -1,16 +1,16 @@
 /**
- * The errors of etcd that prove that a request was not applied and never will be: those from before the request is proposed
- * to Raft (etcdserver/v3_server.go and api/v3rpc/{key,interceptor}.go of 3.4).
+ * Classifies etcd's errors. An error is definite only if it occurs before the request is proposed to Raft
+ * (etcdserver/v3_server.go and api/v3rpc/{key,interceptor}.go of 3.4).
  */
 import { DefiniteError } from '../../harness/index.ts'
 import { neverConnected } from '../shared/http.ts'
 import { EtcdError } from './gateway.ts'
 
 /**
- * These are missing, because the request may still be applied:
- * - "request timed out…", "context deadline exceeded", "server stopped": the proposal may be under way.
+ * These errors are deliberately omitted, because the request may still be applied:
+ * - "request timed out…", "context deadline exceeded", "server stopped": the proposal may be in flight.
  * - "mvcc: database space exceeded": etcd applies the write and then adds this error.
- * - "corrupt cluster": the error of one member; the others may have applied the request.
+ * - "corrupt cluster": only one member reports it; the others may have applied the request.
  */
 const notProposed: ReadonlySet<string> = new Set([
   // The member knew no leader, or the leadership was being transferred.

@@ -17,7 +17,7 @@ describe("etcd's members", () => {
     .members(3)
     .map((member, index) => ({ ...member, address: `198.18.0.${index + 10}` }))
 
-  it('all serve clients and have names of their own', () => {
+  it('all serve clients and have distinct names', () => {
     expect(peers.map(({ name, role, serves }) => [name, role, serves])).toEqual([
       ['n1', 'server', true],
       ['n2', 'server', true],
@@ -47,7 +47,7 @@ describe("etcd's members", () => {
 })
 
 describe("etcd's first start", () => {
-  it('lets the member go ahead that the others ask first: the first in the order of addresses', () => {
+  it('makes the other members wait for the first one in address order', () => {
     const peers: readonly Peer[] = system
       .members(3)
       .map((member, index) => ({ ...member, address: `198.18.0.${index + 9}` }))
@@ -72,7 +72,7 @@ describe("etcd's membership", () => {
     ...(name === undefined ? {} : { name, clientURLs: [`http://${address}:2379`] }),
   })
 
-  it('knows a member that has not started by its address alone', () => {
+  it('lists a member that has not started as pending, matched by its address', () => {
     const listed = [member('7', '198.18.0.10', 'n1'), member('9', '198.18.0.12')]
     expect(memberList(listed, nodes)).toEqual({
       members: ['n1'],
@@ -81,7 +81,7 @@ describe("etcd's membership", () => {
     })
   })
 
-  it('lets an added member start with the list it was given, and the first ones with their own', () => {
+  it('starts an added member with the member list from its file', () => {
     const peers: readonly Peer[] = system
       .members(2)
       .map((member, index) => ({ ...member, address: `198.18.0.${index + 10}` }))
@@ -99,19 +99,19 @@ describe("etcd's answers", () => {
     expect(registerValue({})).toBeNull()
   })
 
-  it('with a key hold its number', () => {
+  it('with a key are parsed as an integer', () => {
     expect(registerValue({ kvs: [kv('register/1', '42')] })).toBe(42)
   })
 
-  it('without the range that was asked for are refused, not read as null', () => {
+  it('without the requested range are rejected, not read as null', () => {
     expect(() => registerValue(undefined)).toThrow('lacks the range')
   })
 
-  it.each(['', 'x', '1.5'])('with %j are refused: it is no number of ours', (text) => {
+  it.each(['', 'x', '1.5'])('with the non-integer %j are rejected', (text) => {
     expect(() => registerValue({ kvs: [kv('register/1', text)] })).toThrow('expected an integer')
   })
 
-  it('for a set hold one key an element', () => {
+  it('for a set have one key per element', () => {
     const keys = [kv('set/3', ''), kv('set/14', '')]
     expect(elementsOf({ kvs: keys })).toEqual([3, 14])
     expect(elementsOf({})).toEqual([])
@@ -121,7 +121,7 @@ describe("etcd's answers", () => {
 describe('an etcd member', () => {
   const three = ['1', '2', '3'].map((ID) => ({ ID, clientURLs: [`http://n${ID}`] }))
 
-  it('leads when it names itself', () => {
+  it('is the leader when it reports its own ID as the leader', () => {
     expect(saysItLeads({ header, leader: '1' })).toBe(true)
     expect(saysItLeads({ header, leader: '2' })).toBe(false)
     // Fields that are zero are absent: a member without a leader must not match a missing id.
@@ -132,7 +132,7 @@ describe('an etcd member', () => {
     expect(unready({ header, leader: '2' }, { members: three }, 3)).toBeUndefined()
   })
 
-  it('is not ready, and says why', () => {
+  it('is not ready without a leader, with an alarm, or while a member is unpublished', () => {
     expect(unready({ header }, { members: three }, 3)).toBe('knows no leader')
     expect(unready({ header, leader: '2', errors: ['NOSPACE'] }, { members: three }, 3)).toBe(
       'NOSPACE',

@@ -35,7 +35,7 @@ export interface EtcdMember {
   readonly clientURLs?: readonly string[]
 }
 
-/** An error that etcd answered, with its message. */
+/** An error response from etcd. */
 export class EtcdError extends Error {
   override readonly name = 'EtcdError'
 }
@@ -55,7 +55,7 @@ export class Gateway extends HttpConnection {
   }
 }
 
-/** The message of an error; the status if there is none. */
+/** Extracts the message from an error response; falls back to the HTTP status. */
 export const errorMessage = (statusCode: number, text: string): string => {
   try {
     const { error } = JSON.parse(text) as { readonly error?: unknown }

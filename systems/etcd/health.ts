@@ -1,6 +1,6 @@
 /**
- * When etcd is ready, and which member leads. etcd is ready when all members name the same leader, know the client
- * addresses of all members, and answer a linearizable read. In a partition two members may say that they lead.
+ * Readiness and leader checks for etcd. It is ready when all members report the same leader, know every member's client
+ * address, and answer a linearizable read. During a partition, two members may both claim to be the leader.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { CLIENT_PORT } from '../shared/etcd-member.ts'
@@ -26,7 +26,7 @@ export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<read
 export const wallTime: NonNullable<System['wallTime']> = (node, _, signal) =>
   readHttpDate(node.endpoint(CLIENT_PORT), '/version', signal)
 
-/** Whether a member says that it leads. */
+/** Whether a member reports itself as the leader. */
 export const saysItLeads = ({ leader, header }: StatusReply): boolean =>
   leader !== undefined && leader === header.member_id
 
@@ -43,7 +43,7 @@ export const unready = (
   return published === expected ? undefined : `knows ${published} of ${expected} members`
 }
 
-/** The leader that a member names. @throws when the member is not ready */
+/** Returns the ID of the leader that a member reports. @throws when the member is not ready */
 const checkMember = (node: ClusterNode, expected: number, signal: AbortSignal): Promise<string> =>
   ask(node, { limitMs: READY_LIMIT_MS, signal }, async (gateway, limit) => {
     const reply = await status(gateway, limit)

@@ -1,4 +1,4 @@
-/** Transactions on lists against a gateway of the test's own: what is read, compared and written, and then claimed. */
+/** Runs list-append transactions against a fake gateway, and checks the requests and the reported outcomes. */
 import { createServer } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type ClientContext, DefiniteError, type ListAppendCall } from '../../harness/index.ts'
@@ -41,7 +41,7 @@ describe("etcd's client for lists", () => {
     await client.close()
   })
 
-  it('writes nothing where a transaction only reads', async () => {
+  it('sends no write for a read-only transaction', async () => {
     const { context, requests } = await serve([lists])
     const client = await openListAppend(context)
     const value = await client.invoke(
@@ -62,7 +62,7 @@ describe("etcd's client for lists", () => {
     await client.close()
   })
 
-  it('has certainly not happened when a list has changed, or when nothing was read', async () => {
+  it('fails definitely when a list has changed or the read fails', async () => {
     const changed = await serve([lists, {}])
     const client = await openListAppend(changed.context)
     expect(await failureOf(client, append)).toBeInstanceOf(DefiniteError)
@@ -74,7 +74,7 @@ describe("etcd's client for lists", () => {
     await other.close()
   })
 
-  it('may have happened when the answer to its write is lost', async () => {
+  it('reports an indefinite outcome when the response to its write is lost', async () => {
     const { context } = await serve([lists])
     const client = await openListAppend(context)
     expect(await failureOf(client, append)).not.toBeInstanceOf(DefiniteError)
@@ -85,7 +85,7 @@ describe("etcd's client for lists", () => {
 const loopback = new Loopback()
 afterEach(() => loopback.stop())
 
-/** A gateway that gives these answers in turn and then hangs up, and the requests it got. */
+/** Starts a fake gateway that sends these responses in order and then disconnects. It records the requests. */
 const serve = async (
   answers: readonly object[],
 ): Promise<{ readonly context: ClientContext; readonly requests: readonly unknown[] }> => {

@@ -1,6 +1,6 @@
 /**
- * Many small writes at little cost, by gRPC: over HTTP/2, one connection carries all requests at once. Clients measure nothing
- * here, so the answer is only awaited.
+ * Generates background write load cheaply. It uses gRPC, because HTTP/2 multiplexes all requests on one connection. These
+ * writes are not checked, so responses are awaited but not parsed.
  */
 import { type ClientHttp2Session, connect } from 'node:http2'
 import type { ClusterNode } from '../../harness/index.ts'
@@ -18,7 +18,7 @@ export class Loader {
         'content-type': 'application/grpc',
         te: 'trailers',
       })
-      // The cause tells whether there was a connection.
+      // Only the cause shows whether the connection was ever established.
       stream.on('error', (error) => reject(error.cause ?? error))
       stream.on('close', resolve)
       stream.resume()
@@ -34,17 +34,17 @@ export class Loader {
     if (this.session === undefined || this.session.destroyed) {
       const { host, port } = this.endpoint
       this.session = connect(`http://${host}:${port}`)
-      // Each request reports it.
+      // Each pending request reports the error itself.
       this.session.on('error', () => {})
     }
     return this.session
   }
 }
 
-/** A field of a protobuf message: its number, type and length come first. */
+/** Encodes a short string field of a protobuf message: tag, length, bytes. */
 const field = (number: number, text: string): Buffer =>
   Buffer.concat([Buffer.from([number * 8 + 2, text.length]), Buffer.from(text)])
 
 const message = Buffer.concat([field(1, 'load'), field(2, '1')])
-/** The request after its length, uncompressed. */
+/** The gRPC frame: a compression flag (0), a four-byte length, and the message. */
 const put = Buffer.concat([Buffer.from([0, 0, 0, 0, message.length]), message])

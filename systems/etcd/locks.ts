@@ -22,15 +22,15 @@ const TTL_MS = 2000
 const KEY = encode('locked-set')
 
 /**
- * Clients of a set in one key, which they read, extend and write back while they hold a lock. With the option `locked` the
- * lock is the only protection, as in Jepsen's lock-set (etcd 3.4.3, 2020). With `fenced` etcd refuses the write of a client
- * that has lost the lock.
+ * Opens a client of a set that is stored in one key. To add an element, it reads, extends and rewrites the value while it
+ * holds a lock. With `set=locked` the lock is the only protection, as in Jepsen's lock-set (etcd 3.4.3, 2020). With
+ * `set=fenced`, etcd rejects the write if the client has lost the lock.
  */
 export const openLockedSet = async (
   context: ClientContext<typeof etcdOptions>,
 ): Promise<Client<SetCall>> => {
   const gateway = new Gateway(context.node)
-  // Renewing a lease must not wait behind the request that the lease is for.
+  // Renewals use a second connection, so that they do not queue behind the client's requests.
   const renewals = new Gateway(context.node)
   const thinkMs = context.options['think-ms']
   const isFenced = context.options.set === 'fenced'
@@ -44,7 +44,7 @@ export const openLockedSet = async (
       const renewed = renew(renewals, lock, AbortSignal.any([signal, renewing.signal]))
       try {
         const before = await elements(gateway, signal)
-        // Applications need time between reading and writing.
+        // Simulates an application that works between its read and its write.
         await setTimeout(thinkMs, undefined, { signal })
         const request = {
           compare: isFenced ? [isHeld(lock)] : [],
@@ -85,7 +85,7 @@ const elements = async (gateway: Gateway, signal: AbortSignal): Promise<readonly
   return value === undefined ? [] : (parseJson(decode(value)) as number[])
 }
 
-/** The condition that a lock is still held. */
+/** A transaction guard that succeeds only while the lock is still held. */
 const isHeld = ({ key, token }: HeldLock) => ({
   key,
   target: 'CREATE',
@@ -93,14 +93,14 @@ const isHeld = ({ key, token }: HeldLock) => ({
   create_revision: String(token),
 })
 
-/** How long a client waits for a lock that another one holds, ms. */
+/** How long a client waits for a contended lock, ms. */
 const WAIT_MS = 1000
 
 interface HeldLock {
   /** In base64. */
   readonly key: string
   readonly lease: string
-  /** The revision at which the key was created. */
+  /** The fencing token: the revision at which the key was created. */
   readonly token: number
 }
 
@@ -150,7 +150,7 @@ const acquire = async (
     return { key, lease, token: Number(revision) }
   } catch (error) {
     if (error instanceof DefiniteError) throw error
-    // Without the lease the request can no longer succeed.
+    // The lock request may still be in flight. Revoking the lease ensures that it cannot succeed later.
     await revoke(gateway, lease, signal)
     throw new DefiniteError(
       waited.aborted ? 'somebody else holds it' : String(classifyError(error)),

@@ -42,7 +42,7 @@ const listed = (via: ClusterNode, signal: AbortSignal): Promise<readonly EtcdMem
 const isAt = ({ peerURLs = [] }: EtcdMember, node: Pick<ClusterNode, 'address'>): boolean =>
   peerURLs.includes(peerUrl(node))
 
-/** Translates etcd's list of members. */
+/** Maps etcd's members to node names. Members that have not started yet are pending. */
 export const memberList = (
   listed: readonly EtcdMember[],
   nodes: readonly Pick<ClusterNode, 'name' | 'address'>[],

@@ -1,6 +1,6 @@
 /**
- * How etcd members start. The heartbeat interval and the election timeout are the defaults, written out for readers of
- * results. A restarted member finds its data and ignores the flags of the initial cluster.
+ * How etcd members start. The heartbeat interval and the election timeout are etcd's defaults; they are explicit so that they
+ * appear in the results. A restarted member finds its data and ignores the `--initial-cluster` flags.
  */
 
 import type { NodeSpec, Peer } from '../../harness/index.ts'
@@ -8,7 +8,7 @@ import { memberArguments, PEER_PORT, peerUrl } from '../shared/etcd-member.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'
 import type { EtcdOptions } from './options.ts'
 
-/** The file with the initial cluster of a member that was added to a running cluster; the first members have none. */
+/** Holds the `--initial-cluster` value of a member that was added to a running cluster. Founding members have no such file. */
 export const JOINING = '/etc/schism/initial-cluster'
 
 const OWN_FOLDER = `${DATA_FOLDER}/etcd`
@@ -44,9 +44,9 @@ const joinIfAdded =
   `"--initial-cluster=$(cat ${JOINING})"; fi`
 
 /**
- * Makes a first start faster. A member without data asks its peers in the order of their addresses whether they know it,
- * and waits a second for each. Members that start at the same time do not answer, so five members would take four seconds.
- * Therefore all wait for the first member, for at most three seconds, and then get its answer at once.
+ * Speeds up the first start. A member without data asks its peers, in address order, whether they already know it, and waits
+ * up to a second for each. Peers that are starting at the same time do not answer, so five members would take four seconds.
+ * Instead, all members wait up to three seconds for the first one, which then answers them at once.
  */
 const awaitFirst = (node: Peer, peers: readonly Peer[]): string => {
   const first = peers.toSorted((a, b) => (peerUrl(a) < peerUrl(b) ? -1 : 1))[0]!

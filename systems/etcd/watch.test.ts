@@ -1,4 +1,4 @@
-/** The client of watches against a gateway that streams given messages, on loopback. */
+/** Tests the watch client against a fake gateway that streams scripted messages. */
 import { createServer, type ServerResponse } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Client, WatchCall } from '../../harness/index.ts'
@@ -20,7 +20,7 @@ const event = (revision: number, name: string, value?: number) => ({
   },
 })
 
-/** A client, the bodies of its requests, and the answers that are still open. */
+/** Returns a client, the bodies of its requests, and the server's open response streams. */
 const serve = async (
   ...messages: readonly object[]
 ): Promise<{
@@ -45,7 +45,7 @@ const open = (from: number | null): WatchCall => ({ f: 'watch', value: { from, f
 const follow: WatchCall = { f: 'watch', value: { forMs: 50 } }
 
 describe('a watch of etcd', () => {
-  it('reports transactions as messages contain them, and covers what follows its creation', async () => {
+  it('groups the events of each message by revision, and starts after the revision of its creation', async () => {
     const { client, requests } = await serve(
       { ...header(6), watch_id: '-1' },
       { ...header(6), created: true },
@@ -80,7 +80,7 @@ describe('a watch of etcd', () => {
     await client.close()
   })
 
-  it('ends when etcd has compacted its start', async () => {
+  it('ends when etcd has compacted its start revision', async () => {
     const compacted = { ...header(9), canceled: true, compact_revision: '5' }
     const { client, requests } = await serve({ ...header(9), created: true }, compacted)
     const value = await client.invoke(open(3), never)
@@ -100,7 +100,7 @@ describe('a watch of etcd', () => {
     await client.close()
   })
 
-  it('cannot continue a watch that another client had opened', async () => {
+  it('cannot be continued by a client that has not opened one', async () => {
     const { client } = await serve()
     expect(String(await failureOf(client, follow))).toContain('no watch is open')
     await client.close()

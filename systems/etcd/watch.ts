@@ -55,7 +55,7 @@ export const openWatch = async (context: ClientContext): Promise<Client<WatchCal
       open.add(watch)
       return watch
     },
-    // Waits until the old changes are gone from the database.
+    // `physical` waits until the old revisions are deleted from the database.
     compact: (revision, signal) =>
       session.call('/v3/kv/compaction', { revision: String(revision), physical: true }, signal),
     load: () => loader.put(),
@@ -98,12 +98,12 @@ const startWatch = async (
   const messages = readMessages(connection, requests.map((one) => JSON.stringify(one)).join('\n'))
   try {
     let { value: message } = await messages.next()
-    // An answer about progress may overtake it.
+    // A progress notification may arrive before the `created` message.
     while (message?.created === undefined) {
       if (message === undefined) throw new Error('the connection closed')
       message = (await messages.next()).value
     }
-    // Without a start, the watch begins after the revision of this message.
+    // Without a start revision, the watch begins after the revision of this message.
     const watch = new Watch(from ?? parseWhole(message.header.revision) + 1, close)
     void follow(watch, messages).finally(close)
     return watch
@@ -144,7 +144,7 @@ const follow = async (watch: Watch, messages: AsyncIterable<Message>): Promise<v
   }
 }
 
-/** A message may have the changes of several transactions. */
+/** Groups events by revision, because one message may contain several transactions. */
 const report = (watch: Watch, { header, events = [] }: Message): void => {
   if (events.length === 0) watch.report(parseWhole(header.revision))
   let changes: WatchedChange[] = []

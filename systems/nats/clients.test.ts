@@ -1,4 +1,4 @@
-/** The client against servers that answer, hang up or hang, on loopback: what it then claims. */
+/** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 import { createServer, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
@@ -15,7 +15,7 @@ const write: RegisterCall = { f: 'write', key: 1, value: 5 }
 const compareAndSet: RegisterCall = { f: 'cas', key: 1, value: [5, 6] }
 
 describe("NATS' client", () => {
-  it('claims nothing about a message whose connection broke, and does not repeat it', async () => {
+  it('reports a message as indefinite when the connection breaks, and does not retry it', async () => {
     const { context, messages } = await serve((_, socket) => socket.destroy())
     const client = await openRegister(context)
     expect(await failureOf(client, write)).not.toBeInstanceOf(DefiniteError)
@@ -25,7 +25,7 @@ describe("NATS' client", () => {
     await client.close()
   })
 
-  it('claims nothing about a message that was aborted on its way', async () => {
+  it('reports a message that is aborted in flight as indefinite', async () => {
     const { context, messages } = await serve(() => {})
     const client = await openRegister(context)
     const abort = new AbortController()
@@ -35,14 +35,14 @@ describe("NATS' client", () => {
     await client.close()
   })
 
-  it('takes it as definite that nobody was there to get the message', async () => {
+  it('reports "no responders" as a definite failure', async () => {
     const { context } = await serve((message, socket) => socket.write(status(message.inbox, 503)))
     const client = await openRegister(context)
     expect(await failureOf(client, write)).toBeInstanceOf(DefiniteError)
     await client.close()
   })
 
-  it('tells what a failed compare-and-set saw, and publishes nothing', async () => {
+  it('reports the actual value when a compare-and-set fails, and publishes nothing', async () => {
     const { context, messages } = await serve(answering({ message: { seq: 9, data: 'Nw==' } }))
     const client = await openRegister(context)
     const error = await failureOf(client, compareAndSet)
@@ -52,7 +52,7 @@ describe("NATS' client", () => {
     await client.close()
   })
 
-  it('publishes on the condition that what it compared with is the last message', async () => {
+  it('makes the publish of a compare-and-set conditional on the sequence number that it read', async () => {
     const answers = [{ message: { seq: 9, data: 'NQ==' } }, { stream: 'schism', seq: 10 }]
     const { context, messages } = await serve(answering(...answers))
     const client = await openRegister(context)
@@ -61,7 +61,7 @@ describe("NATS' client", () => {
     await client.close()
   })
 
-  it('claims that nothing happened when its compare-and-set lost a race', async () => {
+  it('reports a definite failure when a compare-and-set loses a race', async () => {
     const lost = { error: { err_code: 10071, description: 'wrong last sequence: 11' } }
     const { context } = await serve(answering({ message: { seq: 9, data: 'NQ==' } }, lost))
     const client = await openRegister(context)
@@ -71,7 +71,7 @@ describe("NATS' client", () => {
     await client.close()
   })
 
-  it('does not take a part of a set for the whole of it', async () => {
+  it('fails a set read that receives only some of the elements', async () => {
     const { context } = await serve((message, socket) => {
       if (message.text.startsWith('$JS.API.CONSUMER.CREATE'))
         socket.write(delivery(message.inbox, JSON.stringify({ name: 'c', num_pending: 3 })))
@@ -86,7 +86,7 @@ describe("NATS' client", () => {
     await client.close()
   })
 
-  it('does not open, nor wait for long, where the server hangs or nobody listens', async () => {
+  it('fails to open when the server hangs or the connection is refused', async () => {
     const { context } = await serve(() => {}, 'silent')
     await expect(openRegister(context)).rejects.toThrow('TIMEOUT')
     await loopback.stop()
@@ -104,7 +104,7 @@ interface Message {
   readonly inbox: string
 }
 
-/** Everything is sent to subscription 1, the driver's for answers, except what a consumer delivers. */
+/** Uses subscription 1, the driver's inbox for responses, unless the inbox has its own subscription. */
 const delivery = (inbox: string, body: string): string =>
   `MSG ${inbox} ${subscriptions.get(inbox) ?? 1} ${body.length}\r\n${body}\r\n`
 
@@ -120,7 +120,7 @@ const answering = (...answers: readonly object[]): ((m: Message, socket: Socket)
 
 const subscriptions = new Map<string, string>()
 
-/** A server that lets everybody in, or nobody, and does one thing with every message. */
+/** Starts a fake server that passes every message to `behaviour`. A `silent` server never completes the handshake. */
 const serve = async (
   behaviour: (message: Message, socket: Socket) => void,
   greeting: 'welcome' | 'silent' = 'welcome',
@@ -151,7 +151,7 @@ const serve = async (
   return { context: onLoopback(port, { reads: 'leader' }), messages }
 }
 
-/** The first whole command of what has come: a line and, where it announces one, a body. */
+/** Parses the first complete command in the buffer: one line, plus a body for PUB and HPUB. */
 const nextCommand = (
   text: string,
 ): { readonly line: string; readonly body: string; readonly length: number } | undefined => {

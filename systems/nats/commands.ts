@@ -7,9 +7,9 @@ import { Connection } from './connection.ts'
 interface Message {
   readonly to: string
   readonly body?: unknown
-  /** By which the stream recognizes a repeated message. */
+  /** The message ID, which the stream uses for deduplication. */
   readonly id?: string
-  /** How often it is sent; the last answer counts. */
+  /** How many times to send the message. Only the last response is returned. */
   readonly times?: number
 }
 
@@ -21,7 +21,7 @@ export const openCommands: OpenClient<CommandCall> = async (context) => {
     const more = headers()
     if (id !== undefined) more.set('Nats-Msg-Id', id)
     for (let nth = 1; nth < times; nth++) await connection.request(to, text, more)
-    // A message that a consumer delivers has its own subject, by which the driver does not recognize it as an answer.
+    // A message from a consumer keeps its original subject, so the driver's `request` would not match it as a response.
     for await (const { data, headers: status } of connection.requestMany(to, text, more))
       return data.length === 0 ? { status: status?.code ?? 0 } : JSON.parse(String(data))
     return null

@@ -14,13 +14,13 @@ describe('a NATS error is definite', () => {
     expect(classifyError(error)).toEqual(new DefiniteError(error.message))
   })
 
-  it('when nobody got the message', () => {
+  it('when there are no responders', () => {
     expect(classifyError(NatsError.errorForCode(ErrorCode.NoResponders))).toEqual(
       new DefiniteError('no responders'),
     )
   })
 
-  it('when it is one already, and keeps what it saw', () => {
+  it('when it is already a Refused, which is returned unchanged', () => {
     const refused = new Refused([1, 2, 3])
     expect(classifyError(refused)).toBe(refused)
   })
@@ -28,25 +28,25 @@ describe('a NATS error is definite', () => {
 
 describe('a NATS error is indefinite', () => {
   it.each([
-    // What the driver says of requests that are open when a connection closes.
+    // The driver reports these for requests that are pending when the connection closes.
     NatsError.errorForCode(ErrorCode.Timeout),
     NatsError.errorForCode(ErrorCode.ConnectionClosed),
     NatsError.errorForCode(ErrorCode.Disconnect),
-    // Said by the leader alone, of a message that is in the log already.
+    // Only the leader reports these, and the message is already in the Raft log.
     new JetStreamError(10077, 'error storing message'),
     new JetStreamError(10023, 'insufficient resources'),
     new JetStreamError(10002, 'resource limits exceeded for account'),
     new JetStreamError(10008, 'JetStream system temporarily unavailable'),
     new JetStreamError(0, 'raft: not leader'),
     new SyntaxError('Unexpected end of JSON input'),
-    // The same code from somebody else proves nothing.
+    // The same code proves nothing unless it comes from NATS.
     Object.assign(new Error('wrong last sequence: 5'), { code: 10071 }),
     Object.assign(new Error('503'), { code: '503' }),
   ])('when the message may be stored: $message', (error) => {
     expect(classifyError(error)).toBe(error)
   })
 
-  it('when it is no error at all', () => {
+  it('when the thrown value is not an Error', () => {
     expect(classifyError('503')).toBe('503')
   })
 })

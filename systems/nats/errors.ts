@@ -1,7 +1,7 @@
 /**
- * The errors of NATS that prove that a message was not stored and never will be: refusals on which all servers of the
- * stream agree (stream.go of 2.9, processJetStreamMsg), and requests that reached no server. An error of the leader alone,
- * such as a full disk, proves nothing: the message is already in the Raft log, and the other servers may store it.
+ * Classifies NATS errors. An error is definite if all of the stream's servers reject the message (stream.go of 2.9,
+ * processJetStreamMsg), or if the request reached no server. An error that is local to the leader, such as a full disk, is
+ * indefinite: the message is already in the Raft log, and the other servers may store it.
  */
 import { ErrorCode, NatsError } from 'nats'
 import { DefiniteError } from '../../harness/index.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { clusterUnready, type Said, streamUnready } from './health.ts'
 
-/** What a server says of the cluster and, if it has it, of the stream. */
+/** Builds a server's report about the cluster and, optionally, the stream. */
 const said = (
   name: string,
   meta: string | undefined,
@@ -12,7 +12,7 @@ const said = (
     name: other,
     current: stream?.current?.includes(other) ?? true,
   }))
-  // The cluster's own name stands where a careless reader finds the server's.
+  // `cluster.name` is the cluster's name, which is easy to mistake for the server's.
   const cluster = { name: 'schism', replicas, ...(stream?.leader && { leader: stream.leader }) }
   return {
     name,
@@ -24,7 +24,7 @@ const said = (
 }
 
 describe('a NATS cluster', () => {
-  it('is ready when all name one leader', () => {
+  it('is ready when all servers report the same leader', () => {
     expect(clusterUnready(['n1', 'n2', 'n3'].map((name) => said(name, 'n3')))).toBeUndefined()
   })
 
@@ -45,7 +45,7 @@ describe('a stream', () => {
   const views = (...leaders: readonly (string | undefined)[]): Said[] =>
     leaders.map((leader, n) => said(`n${n + 1}`, 'n1', leader === undefined ? {} : { leader }))
 
-  it('is ready when its servers name one leader, who finds the others up to date', () => {
+  it('is ready when a majority agrees on a leader whose replicas are up to date', () => {
     expect(streamUnready(views('n2', 'n2', 'n2'))).toBeUndefined()
     expect(streamUnready([...views('n2', 'n2', 'n2'), said('n4', 'n1')])).toBeUndefined()
     expect(streamUnready(views('n2', 'n2', 'n3'))).toBeUndefined()

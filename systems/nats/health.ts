@@ -1,8 +1,12 @@
 /**
- * When NATS is ready, and which server leads the stream. NATS is ready when all servers are healthy and agree on the leader
- * of the cluster, and when most servers of the stream agree on its leader, which has to confirm it and to find the others up
- * to date. (After a restart of all servers, one may name an old leader for good in 2.9.) If no server has the stream, it is
- * created. So after a power failure that destroyed it, the run continues, and its final reads show what was lost.
+ * Readiness and leader checks for NATS. It is ready when:
+ * - all servers are healthy and agree on the cluster's leader;
+ * - a majority of the stream's servers agree on the stream's leader (after a full restart, one server of 2.9 may report an
+ *   old leader forever);
+ * - that leader considers itself the leader, and reports all replicas as up to date.
+ *
+ * If no server has the stream, the check creates it. So a run continues after a power failure destroys the stream, and its
+ * final reads show the loss.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { findPrimaries, withConnection, withName } from '../shared/health.ts'
@@ -17,7 +21,7 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
   const limit = AbortSignal.any([signal, AbortSignal.timeout(READY_LIMIT_MS)])
   const states = await Promise.all(
     nodes.map(async (node) => {
-      // Without its consumers: one that a partition outlived may count as unhealthy for good in 2.9.
+      // Skip consumers: in 2.9, a consumer may stay unhealthy forever after a partition.
       await fetched(node, '/healthz?js-server-only=true', limit)
       return { name: node.name, state: await stateOf(node, limit) }
     }),
@@ -58,7 +62,7 @@ interface StreamState {
   }
 }
 
-/** A server and its answer. */
+/** A server's name and reported state. */
 export interface Said {
   readonly name: string
   readonly state: ServerState
@@ -67,7 +71,7 @@ export interface Said {
 /** Why the cluster is not ready; undefined if it is. */
 export const clusterUnready = (states: readonly Said[]): string | undefined => {
   const [first] = states
-  // Only the placement of a new stream needs the size. After a restart of all servers, 2.9 may report a wrong one for good.
+  // The size matters only for placing a new stream. After a full restart, 2.9 may report a wrong size forever.
   const isNew = states.every(({ state }) => streamOf(state) === undefined)
   for (const { name, state } of states) {
     const { leader, cluster_size: size } = state.meta_cluster ?? {}
@@ -102,7 +106,6 @@ const streamOf = (state: ServerState): StreamState | undefined =>
     ?.flatMap(({ stream_detail: streams = [] }) => streams)
     .find(({ name }) => name === STREAM)
 
-/** A server's own time. */
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => {
   const { now } = JSON.parse(await fetched(node, '/varz', signal)) as { readonly now: string }
   return { ms: Date.parse(now), withinMs: 1 }

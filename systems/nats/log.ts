@@ -1,7 +1,7 @@
 /**
- * A log whose partitions are subjects of the stream. Every assignment creates a consumer for each partition, and polls ask
- * these consumers for messages. The number of a message in the stream is its offset. The consumer group has a durable consumer
- * for each partition, and commits by acknowledging the last message.
+ * A log whose partitions are subjects of the stream. Each assignment creates one consumer per partition, and polls fetch from
+ * these consumers. A message's offset is its stream sequence number. The consumer group has one durable consumer per
+ * partition, and commits by acknowledging the last message.
  */
 import {
   type Client,

@@ -1,4 +1,4 @@
-/** What is particular to NATS: its two kinds of reads, long sets, and a compare-and-set that lets two win. */
+/** NATS-specific tests: leader and direct reads, large sets, and the known bug in concurrent compare-and-sets. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/cluster/cluster.ts'
 import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
@@ -9,7 +9,7 @@ import system from './index.ts'
 const never = new AbortController().signal
 const soon = (): AbortSignal => AbortSignal.timeout(3000)
 
-/** A server drops what it cannot pass on yet, an answer too, when a client has just come: it asks again. */
+/** Retries a request. Right after a client connects, a server drops messages and responses that it cannot route yet. */
 const answered = async <T>(ask: () => Promise<T>): Promise<T> => {
   for (let left = 5; ; left--)
     try {
@@ -29,7 +29,7 @@ describe('a cluster of NATS servers', () => {
       runId: `nats-${process.pid}`,
       systemName: 'nats',
       system,
-      // The stream is on three of the five: clients of the others are passed on.
+      // The stream is on three of the five servers, so the other two forward their clients' requests.
       nodes: 5,
       options: { reads: 'leader' },
       progress: () => {},
@@ -39,11 +39,11 @@ describe('a cluster of NATS servers', () => {
   })
   afterAll(() => cluster?.down())
 
-  it('is of the version that the catalog names', async () => {
+  it('runs the version that the catalog lists', async () => {
     expect(await cluster.exec('n1', ['nats-server', '--version'])).toContain(`v${system.version}`)
   })
 
-  it('tells every node what a register holds, at once through its leader, soon from any replica', async () => {
+  it('shows a write on every node: immediately to leader reads, eventually to direct reads', async () => {
     const writer = await open(cluster.nodes[0]!)
     await answered(() => writer.invoke({ f: 'write', key: 'reads', value: 1 }, soon()))
     for (const node of cluster.nodes) {
@@ -58,7 +58,7 @@ describe('a cluster of NATS servers', () => {
     await writer.close()
   })
 
-  it('reads a long set as a whole', async () => {
+  it('reads all elements of a large set', async () => {
     const clients = await Promise.all(
       cluster.nodes.map((node) => openSet({ cluster, node, options: {} })),
     )
@@ -71,7 +71,7 @@ describe('a cluster of NATS servers', () => {
       }),
     )
     for (const client of clients) {
-      // A consumer may be made at a replica that is a moment behind.
+      // The consumer may be created on a replica that lags briefly.
       const read = async (): Promise<number[]> => {
         const all = await client.invoke({ f: 'read', value: null }, soon())
         return (all as number[]).toSorted((a, b) => a - b)
@@ -81,7 +81,7 @@ describe('a cluster of NATS servers', () => {
     }
   })
 
-  // github.com/nats-io/nats-server/issues/4320, mended in 2.9.21: the leader compares before it proposes.
+  // github.com/nats-io/nats-server/issues/4320, fixed in 2.9.21: the leader compares before it proposes.
   it('lets several concurrent compare-and-sets win, as this version is known to', async () => {
     const clients = await Promise.all(cluster.nodes.map((node) => open(node)))
     let broken = 0

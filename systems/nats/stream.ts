@@ -13,7 +13,7 @@ export const WATCH_SUBJECT = 'watch'
 /** Each partition has a subject below this one. */
 export const LOG_SUBJECT = 'log'
 export const QUEUE_SUBJECT = 'queue'
-/** For messages that nobody reads. */
+/** For background load, which is never read. */
 export const LOAD_SUBJECT = 'load'
 
 /** The consumer that all clients of the queue share. */
@@ -22,18 +22,18 @@ const QUEUE_CONSUMER = 'queue'
 /** Time after which a message that was not acknowledged is delivered again. */
 const ACKNOWLEDGE_NS = 5_000_000_000
 
-/** How many messages a consumer returns at most for one request. */
+/** The maximum number of messages per fetch. */
 const BATCH = 100
 
 /** How long the server keeps an unused consumer. */
 const CONSUMER_IDLE_NS = 5_000_000_000
 
-/** Longer than a client is without polls. */
+/** Must exceed the longest gap between a client's polls. */
 const LOG_CONSUMER_IDLE_NS = 60_000_000_000
 
 const HEARTBEAT_NS = 500_000_000
 
-/** An error that JetStream answered; `code` is its `err_code`. */
+/** An error response from JetStream; `code` is its `err_code`. */
 export class JetStreamError extends Error {
   override readonly name = 'JetStreamError'
   constructor(
@@ -66,9 +66,9 @@ export const createStream = async (connection: Connection): Promise<void> => {
 }
 
 /**
- * Appends a message and waits for the acknowledgement. @param after the number that the last message on the subject must
- * have; undefined: any
- * @returns its number
+ * Appends a message and waits for the acknowledgement.
+ * @param after if given, the append succeeds only if the subject's last message has this sequence number
+ * @returns the new message's sequence number
  */
 export const publish = async (
   connection: Connection,
@@ -84,7 +84,7 @@ export const publish = async (
   return seq
 }
 
-/** The last message on a subject and its number, read from the stream's leader; undefined when there is none. */
+/** Reads a subject's last message from the stream's leader; undefined when there is none. */
 export const lastAtLeader = async (
   connection: Connection,
   subject: string,
@@ -148,7 +148,7 @@ export const consumeAll = async (
   return texts
 }
 
-/** Creates a consumer for the messages on a subject from a number on. @returns its name */
+/** Creates a consumer of a subject, starting at sequence number `from`. @returns its name */
 export const createConsumer = async (
   connection: Connection,
   subject: string,
@@ -200,7 +200,7 @@ interface Delivery {
   readonly reply: string
 }
 
-/** The next messages of a consumer with their numbers in the stream; none if there are no more. */
+/** Fetches a consumer's next batch of messages, with their stream sequence numbers. The batch may be empty. */
 export const nextMessages = async (
   connection: Connection,
   consumer: string,
@@ -219,7 +219,7 @@ export const nextMessages = async (
   return messages
 }
 
-/** Its reply subject has it: `$JS.ACK.STREAM.CONSUMER.DELIVERIES.NUMBER.…`. */
+/** Parses the stream sequence number from the reply subject: `$JS.ACK.STREAM.CONSUMER.DELIVERIES.NUMBER.…`. */
 const numberOf = ({ reply = '' }: Msg): number => Number(reply.split('.').at(-4))
 
 /** Creates the consumer of the queue, with as many replicas as the stream. Does nothing if it exists. */
@@ -258,7 +258,7 @@ export const countUnacknowledged = async (connection: Connection): Promise<numbe
   return waiting + delivered
 }
 
-/** The number of the last message, from the stream's leader. */
+/** The sequence number of the last message, according to the stream's leader. */
 export const lastNumber = async (connection: Connection): Promise<number> => {
   const { state } = await ask<{ readonly state: { readonly last_seq: number } }>(
     connection,
@@ -268,7 +268,7 @@ export const lastNumber = async (connection: Connection): Promise<number> => {
   return state.last_seq
 }
 
-/** Sends all messages on a subject, from a number on, to an inbox, and a heartbeat while there are none. */
+/** Creates a push consumer that sends a subject's messages to an inbox, starting at `from`. It sends heartbeats when idle. */
 export const pushFrom = (
   connection: Connection,
   {

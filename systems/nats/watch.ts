@@ -1,7 +1,8 @@
 /**
- * Watches as ordered consumers: each message of one subject is a transaction, and its number in the stream is the revision.
- * JetStream pushes messages without acknowledgements, so some may be lost on their way. As in the official clients, a gap in the
- * consumer's own numbers or a missing heartbeat ends the watch, and the next one goes on after the last message.
+ * Implements watches with ordered consumers. Each message on one subject is a transaction, and its stream sequence number is
+ * the revision. JetStream pushes messages without acknowledgements, so some may be lost in transit. As in the official
+ * clients, a gap in the consumer's sequence numbers or a missed heartbeat ends the watch. The next watch resumes after the
+ * last message received.
  */
 import type { Msg } from 'nats'
 import type { Client, ClientContext, WatchCall, WatchedChange } from '../../harness/index.ts'
@@ -11,7 +12,7 @@ import { Connection } from './connection.ts'
 import { classifyError } from './errors.ts'
 import { LOAD_SUBJECT, lastNumber, publish, pushFrom, WATCH_SUBJECT } from './stream.ts'
 
-/** Silence after which the consumer counts as dead, ms: two heartbeats, and some time for a slow machine. */
+/** A consumer that is silent for this long is considered dead, ms: two heartbeats, plus slack for a slow machine. */
 const SILENCE_MS = 2000
 
 export const openWatch = async ({ node }: ClientContext): Promise<Client<WatchCall>> => {
@@ -38,7 +39,7 @@ const startWatch = async (connection: Connection, from: number): Promise<Watch> 
     if (number !== expected) close(`the consumer is at message ${number}, not ${expected}`)
     else if (revision !== undefined) {
       received = number
-      // A consumer that is to start after the next message starts with the next message.
+      // If `from` is beyond the end of the stream, the consumer starts with the next message instead. Skip those before `from`.
       if (revision >= from) watch.report(revision, message.json<readonly WatchedChange[]>())
     }
   })
@@ -59,8 +60,8 @@ const startWatch = async (connection: Connection, from: number): Promise<Watch> 
 }
 
 /**
- * The numbers of a message in the stream and at its consumer. Its reply subject has them:
- * `$JS.ACK.STREAM.CONSUMER.DELIVERIES.REVISION.NUMBER.TIME.PENDING`. A heartbeat has only the consumer's last number.
+ * Parses a message's stream sequence (`revision`) and consumer sequence (`number`) from its reply subject:
+ * `$JS.ACK.STREAM.CONSUMER.DELIVERIES.REVISION.NUMBER.TIME.PENDING`. A heartbeat carries only the last consumer sequence.
  */
 const numbersOf = ({
   reply = '',

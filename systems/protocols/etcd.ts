@@ -25,7 +25,7 @@ export default {
     'list-append': (target) => openListAppend(strict(target)),
   },
   removeData: async ({ node, namespace }) => {
-    // `0` follows `/`.
+    // The range covers the whole prefix, because `0` follows `/` in ASCII.
     const range = { key: encode(`${namespace}/`), range_end: encode(`${namespace}0`) }
     await ask(node, { limitMs: REMOVE_MS }, (gateway, limit) =>
       gateway.call('/v3/kv/deleterange', range, limit),

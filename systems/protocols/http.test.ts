@@ -1,4 +1,4 @@
-/** The REST client against servers that keep their word, refuse, or answer nonsense, on loopback. */
+/** Tests the REST client against fake servers that follow the protocol, reject requests, or send garbage. */
 import { createServer, type RequestListener } from 'node:http'
 import { afterEach, describe, expect, test } from 'vitest'
 import {
@@ -28,7 +28,7 @@ const targetOf = async (answer: RequestListener, argument = ''): Promise<Target>
   return { cluster: clusterOf([node]), node, options: {}, environment: {}, command: [], argument }
 }
 
-/** A server that does what the contract asks, below a prefix. */
+/** A server that implements the REST protocol under a path prefix. */
 const keeper = (prefix: string): RequestListener => {
   const registers = new Map<string, number>()
   const elements = new Set<number>()
@@ -69,7 +69,7 @@ const failure = (client: Client, call: Call): Promise<unknown> =>
   )
 
 describe('the REST client', () => {
-  test('keeps registers and sets, below a prefix, and tells what it saw', async () => {
+  test('supports registers and sets under a prefix, and reports the actual value of a failed compare-and-set', async () => {
     const target = await targetOf(keeper('/api/v1'), '/api/v1/')
     await http.ready(target, never)
     const register = await http.clients.register(target)
@@ -94,7 +94,7 @@ describe('the REST client', () => {
     [500, 'info'],
     [503, 'info'],
     [302, 'info'],
-  ])('takes %i of a write as %s', async (status, outcome) => {
+  ])('reports a write with status %i as %s', async (status, outcome) => {
     const target = await targetOf((_, response) => void response.writeHead(status).end('no'))
     const client = await http.clients.register(target)
     const error = await failure(client, { f: 'write', key: 1, value: 5 })
@@ -102,7 +102,7 @@ describe('the REST client', () => {
     await client.close()
   })
 
-  test('claims nothing about a write whose connection ends, and knows one that was never made', async () => {
+  test('reports a write as indefinite if the connection breaks, and as failed if it never connects', async () => {
     const target = await targetOf((request) => request.socket.destroy())
     const client = await http.clients.register(target)
     expect(await failure(client, { f: 'write', key: 1, value: 5 })).not.toBeInstanceOf(
@@ -145,7 +145,7 @@ describe('the REST client', () => {
     await client.close()
   })
 
-  test('a 409 that does not say what the value is refuses all the same', async () => {
+  test('reports a 409 without a value as a definite failure', async () => {
     const target = await targetOf((_, response) => void response.writeHead(409).end('conflict'))
     const client = await http.clients.register(target)
     const error = await failure(client, { f: 'cas', key: 1, value: [1, 2] })

@@ -87,7 +87,7 @@ const classifyError = (error: unknown): unknown => {
   return name === 'HTTPParserError' && data ? new MalformedAnswer(data, 'HTTP') : error
 }
 
-/** The server may answer the value that it has instead. */
+/** The error for a failed compare-and-set. The body of the 409 may contain the register's actual value. */
 const refused = (from: number, to: number, body: string): DefiniteError => {
   try {
     return new Refused([from, to, wholeOrNull(JSON.parse(body))])
@@ -104,14 +104,14 @@ const done = ({ status, body }: Answer): void => {
   throw isRefused ? new DefiniteError(message) : new Error(message)
 }
 
-/** The beginning of a valid answer, which is a number, null, or a list of numbers. */
+/** Matches a truncated prefix of a valid response (a number, null, or a list of numbers). */
 const UNFINISHED = /^\s*(\[[-\d\s,]*|-|n|nu|nul)?$/
 
 /** @throws as `done`; MalformedAnswer */
 const jsonOf = (answer: Answer): unknown => {
   done(answer)
   const { body, headers } = answer
-  // Without these headers the body ends with the connection, so a server that was killed leaves a part of it.
+  // Without these headers, the body ends when the connection closes, so a killed server leaves a truncated body.
   const isDelimited = 'content-length' in headers || 'transfer-encoding' in headers
   if (!isDelimited && UNFINISHED.test(body))
     throw new Error('the connection closed before the answer was complete')

@@ -45,7 +45,7 @@ export default {
             name: 'level',
             text: `SET SESSION TRANSACTION ISOLATION LEVEL ${level}`,
           })
-        // A replica accepts writes from root, which would make it differ from the others.
+        // A replica accepts writes from root and would then diverge, so make the session read-only.
         if (!(await dialect.isWritable(connection)))
           await connection.run({ name: 'obey', text: 'SET SESSION TRANSACTION READ ONLY' })
       }),

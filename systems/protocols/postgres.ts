@@ -1,6 +1,6 @@
 /**
- * PostgreSQL and compatible servers; each client uses one. User, password and database come from the variables of the official
- * image (POSTGRES_USER, POSTGRES_PASSWORD, POSTGRES_DB) of Bitnami's, or of psql.
+ * PostgreSQL and compatible servers; each client uses one. User, password and database come from the environment variables of
+ * the official image (POSTGRES_USER, POSTGRES_PASSWORD, POSTGRES_DB), of Bitnami's image, or of psql.
  */
 import { BrokenClient, type Protocol, type Target } from '../../harness/index.ts'
 import { Connection } from '../sql/postgres/connection.ts'

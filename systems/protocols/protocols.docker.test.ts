@@ -28,11 +28,11 @@ import redis from './redis.ts'
 
 const never = new AbortController().signal
 
-/** A server of a system that schism knows, and the protocol that it speaks. */
+/** For each protocol, a built-in system that speaks it. */
 const servers = {
   redis: { protocol: redis, system: redlock, environment: {} },
   etcd: { protocol: etcd, system: etcdSystem, environment: {} },
-  // Neither the systems' own database nor their tables: what clients need is made.
+  // Use databases without the systems' own tables, so that the clients have to create them.
   postgres: {
     protocol: postgres,
     system: postgresSystem,
@@ -94,7 +94,7 @@ describe('a ready-made client', () => {
   })
   afterAll(() => cluster?.down())
 
-  test.each(names)('of %s keeps registers and sets, and tells what it saw', async (name) => {
+  test.each(names)('of %s supports registers, sets, and leader and clock queries', async (name) => {
     const { protocol } = servers[name]
     const at = target(cluster, name)
     const register = await protocol.clients.register(at)
@@ -149,7 +149,7 @@ describe('a ready-made client', () => {
     ['postgres', 5432],
     ['mysql', 3306],
   ] as const)(
-    'of %s runs at the chosen isolation level, and is judged at the promised one',
+    'of %s runs at the chosen isolation level, and is checked against the promised one',
     async (name, port) => {
       const { host, port: open } = target(cluster, name).node.endpoint(port)
       const judge = async (isolation: string): Promise<string> => {
@@ -167,7 +167,7 @@ describe('a ready-made client', () => {
     },
   )
 
-  test('of mysql writes nothing to a server that takes no writes, though it might', async () => {
+  test('of mysql does not write to a read-only server, even with the privilege to do so', async () => {
     const root = (statement: string) => cluster.exec('mysql', ['mariadb', '-e', statement])
     await root("GRANT READ_ONLY ADMIN ON *.* TO schism@'%'")
     await root('SET GLOBAL read_only = ON')
@@ -184,7 +184,7 @@ describe('a ready-made client', () => {
     await root('SET GLOBAL read_only = OFF')
   })
 
-  test('is ready again and again, with its tables as they are', async () => {
+  test('keeps existing data when the readiness check runs again', async () => {
     await together.ready(cluster, never)
     const register = await mysql.clients.register(target(cluster, 'mysql'))
     expect(await register.invoke({ f: 'read', key: 1, value: null }, never)).toBe(6)

@@ -32,7 +32,7 @@ const connect = (target: Target): Promise<Redis> => openServer(target.node, logi
 
 const open = async (target: Target): Promise<Session> => {
   const redis = await connect(target)
-  // A server that only speaks the protocol may not know INFO.
+  // A Redis-compatible server may not support INFO.
   const about = await redis.info('cluster').catch(() => '')
   if (!about.includes('cluster_enabled:1')) return new Session(redis, redis, 0)
   redis.disconnect()
@@ -89,7 +89,7 @@ export default {
     try {
       await ask(connect(target), (redis) => redis.get('ready'))
     } catch (error) {
-      // Another server of the cluster has the key: this one serves.
+      // MOVED means that this server is up, and another server owns the key.
       if (!(error as Error).message.startsWith('MOVED')) throw error
     }
   },

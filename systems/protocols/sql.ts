@@ -23,7 +23,7 @@ interface SqlProtocol {
   readonly openFirst: (target: Target) => Promise<Connection>
   /** The statement that deletes a namespace with its tables. */
   readonly drop: (namespace: string) => string
-  /** Isolation level → the model that this name stands for. */
+  /** Maps each isolation level to the consistency model that it provides in this database. */
   readonly levels: Readonly<Record<string, ConsistencyModel>>
 }
 

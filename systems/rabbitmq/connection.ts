@@ -1,4 +1,4 @@
-/** Connections to one node. The driver neither repeats anything nor connects again. */
+/** A connection to one node. The driver never retries or reconnects. */
 import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { inTime } from '../shared/health.ts'
@@ -41,7 +41,7 @@ export class Connection {
    */
   publish(queue: string, text: string): Promise<void> {
     return new Promise((resolve, reject) => {
-      // The broker returns a message before it confirms it.
+      // The broker returns an unroutable message before it confirms it.
       const refuse = (): void => reject(new DefiniteError(`no queue ${queue}`))
       this.channel.once('return', refuse)
       this.channel.sendToQueue(

@@ -1,12 +1,11 @@
 /**
- * Questions to a node about its state. `rabbitmqctl` would start an Erlang machine for each, and the leader is asked for
- * several times a second. So every node loads a small Erlang module, which answers each line with a JSON value.
+ * Queries a node's state. The harness looks up the leader several times a second, and `rabbitmqctl` would start an Erlang VM
+ * for each query. Instead, every node loads a small Erlang module that answers a one-line query with JSON.
  */
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { ClusterNode } from '../../harness/index.ts'
 
-/** The name of the queue. */
 export const QUEUE = 'queue'
 
 const CONTROL_PORT = 5600
@@ -17,7 +16,7 @@ export interface NodeState {
   readonly connected: number
   readonly queues: readonly {
     readonly name: string
-    /** `leader`, `follower`, `none` if the node has no replica, or a state on the way to one of them. */
+    /** `leader`, `follower`, `none` if the node has no replica, or a transitional state. */
     readonly role: string
   }[]
 }
@@ -30,7 +29,7 @@ interface Answers {
   readonly time: number
   /** Mirrors the queue on all nodes if it is a classic one. Version 4, which has no mirrors, refuses. */
   readonly mirror: boolean
-  /** Switches on all stable features of the version that all nodes run. */
+  /** Enables all stable feature flags that all nodes support. */
   readonly features: boolean
 }
 
@@ -47,7 +46,7 @@ export const ask = async <Question extends keyof Answers>(
   return JSON.parse(answer) as Answers[Question]
 }
 
-/** The roles of a node are those that it gives itself. The mirrors of classic queues exist before version 4 only. */
+/** The Erlang module. Each node reports its own view of its roles. Classic queues have mirrors only before version 4. */
 export const CONTROL_MODULE = `-module(schism).
 -export([start/0]).
 

@@ -10,7 +10,7 @@ import { QUEUE_TYPE_FILE } from './nodes.ts'
 
 const READY_LIMIT_MS = 3000
 const LEADER_LIMIT_MS = 500
-/** Some features migrate data. */
+/** Long, because enabling some feature flags migrates data. */
 const FEATURES_LIMIT_MS = 60_000
 
 export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void> => {
@@ -18,7 +18,7 @@ export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void
   const { nodes } = cluster
   const limit = AbortSignal.any([signal, AbortSignal.timeout(READY_LIMIT_MS)])
   const states: (NodeState & { readonly name: string })[] = []
-  // One after the other, because this is asked often while the nodes start and need all processors.
+  // Query nodes sequentially: this check runs often while the nodes are starting and need all the CPU.
   for (const node of nodes) {
     states.push({ name: node.name, ...(await withName(node, ask(node, 'state', limit))) })
     await withName(
@@ -37,7 +37,7 @@ export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void
   throw new Error('the queue was created just now')
 }
 
-/** Of several queues, the first by name counts: a log if there are logs. */
+/** Returns the leaders of the alphabetically first queue. That is a log partition, if there is one. */
 export const primaries = (cluster: Cluster, signal: AbortSignal): Promise<readonly string[]> => {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(LEADER_LIMIT_MS)])
   return findPrimaries(cluster.nodes, async (node) => {
@@ -46,13 +46,12 @@ export const primaries = (cluster: Cluster, signal: AbortSignal): Promise<readon
   })
 }
 
-/** The next version requires it. @throws if a node refuses */
+/** Enables all feature flags, which the next version requires before an upgrade. @throws if a node refuses */
 export const enableFeatures = async ({ nodes }: Cluster): Promise<void> => {
   if (!(await ask(nodes[0]!, 'features', AbortSignal.timeout(FEATURES_LIMIT_MS))))
     throw new Error('RabbitMQ did not enable all features')
 }
 
-/** A node's own time. */
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => ({
   ms: await ask(node, 'time', signal),
   withinMs: 1,

@@ -1,6 +1,6 @@
 /**
- * A log whose partitions are streams of RabbitMQ. Streams are consumed like queues, from a given offset on, and every message
- * tells its offset. Publisher confirms do not.
+ * A log whose partitions are RabbitMQ streams. A stream is consumed like a queue, starting at a given offset. Delivered
+ * messages carry their offset, but publisher confirms do not.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ConfirmChannel, ConsumeMessage } from 'amqplib'
@@ -28,7 +28,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
   const declared = new Set<string>()
   let consumer = new Consumer(channel)
 
-  /** The stream of a partition, which is created when it is used first. */
+  /** Returns the name of a partition's stream, and creates the stream on first use. */
   const streamOf = async (partition: number): Promise<string> => {
     const name = `log.${partition}`
     if (!declared.has(name)) {
@@ -61,7 +61,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
   return clientOn(connection, perform, classifyError)
 }
 
-/** What comes before a message is published. If it fails, nothing was published. */
+/** Wraps a step that precedes publishing. Its failure is definite, because nothing has been published yet. */
 const beforehand = async <T>(work: Promise<T>): Promise<T> => {
   try {
     return await work
@@ -94,7 +94,7 @@ class Consumer {
     for (const tag of this.tags) await this.channel.cancel(tag)
   }
 
-  /** Waits a moment if there are no messages. An empty answer does not mean that a stream has ended. */
+  /** Waits briefly if no messages have arrived. An empty result does not mean that the end of a stream was reached. */
   async poll(): Promise<NonNullable<LogPoll[1]>> {
     if (this.received.length === 0 && !this.isCancelled) {
       const arrival = new Promise<void>((resolve) => {
@@ -108,7 +108,7 @@ class Consumer {
       const offset = parseWhole(message.properties.headers?.['x-stream-offset'])
       messages[partition] ??= []
       messages[partition].push([offset, parseWhole(message.content.toString())])
-      // The broker sends as many further messages.
+      // Each acknowledgement lets the broker send one more message.
       this.channel.ack(message)
     }
     this.received = []

@@ -43,12 +43,12 @@ export const spec = (node: Peer, peers: readonly Peer[], options: RabbitOptions)
     [QUEUE_TYPE_FILE]: options.queue,
   },
   dataFolder: DATA_FOLDER,
-  // A node gives up its start if it reaches no peer, and systemd starts it again.
+  // A node exits at startup if it cannot reach any peer, and relies on systemd to restart it.
   isSupervised: true,
   settings: { init: true, hosts: peers.map(({ name, address }) => `${name}:${address}`) },
 })
 
-/** Starts the server, and loads the module for questions as soon as Erlang runs. */
+/** Starts the server, and loads the control module (control.ts) as soon as Erlang is up. */
 const startScript = (node: Peer): string => {
   const call = `erl_call -n ${erlangName(node)} -c schism`
   return `umask 077

@@ -1,4 +1,4 @@
-/** What is particular to RabbitMQ: an unacknowledged message comes again, also when another node leads. */
+/** RabbitMQ-specific tests: redelivery of unacknowledged messages, stream offsets, and leader failover. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/cluster/cluster.ts'
 import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
@@ -34,7 +34,7 @@ describe('a cluster of RabbitMQ nodes', () => {
   }, READY_MS)
   afterAll(() => cluster?.down())
 
-  it('delivers a message again if its client goes without an acknowledgement', async () => {
+  it('redelivers a message if its client disconnects without acknowledging it', async () => {
     const clients = await Promise.all([open(0), open(1), open(2, 'subscribe')])
     const [writer, reader, subscriber] = clients
     for (const value of [1, 2]) await writer!.invoke({ f: 'enqueue', value }, never)
@@ -50,7 +50,7 @@ describe('a cluster of RabbitMQ nodes', () => {
     await Promise.all(clients.map((client) => client.close()))
   })
 
-  it('tells the offsets of a stream, and reads it from any of them', async () => {
+  it('reads a stream from a given offset on every node, and reports the offsets', async () => {
     const clients = await Promise.all(
       cluster.nodes.map((node) => openLog({ cluster, node, options })),
     )

@@ -1,4 +1,4 @@
-/** The known answer of Redis, with Sentinel and as a cluster: a primary that is cut off acknowledges what is then lost. */
+/** Reproduces a known result for Sentinel and for Redis Cluster: an isolated primary acknowledges writes that are then lost. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/cluster/cluster.ts'
 import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
@@ -40,11 +40,11 @@ describe.each([
   })
   afterAll(() => cluster?.down())
 
-  it('acknowledges writes that the fail-over loses; those that WAIT for a replica it leaves open', async () => {
+  it('loses an acknowledged write in the failover, and reports a write with WAIT as indefinite', async () => {
     const [primary] = await cluster.primaries()
     const plain = await open(primary!)
     const careful = await open(primary!, { wait: 1 })
-    // A replica that has just synchronised rewrites its log, and on a busy disk that takes its time.
+    // A replica that has just synchronized rewrites its log, which is slow on a busy disk.
     const replicated = (): Promise<unknown> =>
       careful.invoke({ f: 'add', value: REPLICATED }, never).catch((error: unknown) => error)
     await expect.poll(replicated, { timeout: 30_000 }).toBe(REPLICATED)

@@ -1,7 +1,16 @@
 /**
- * The Redlock algorithm of redis.io: send SET NX PX to every server and count the grants. The lock is held if a majority
- * granted it and if the lease is longer than the time this took plus the possible drift of the clocks. The libraries for
- * Node are unmaintained since 2022 and retry by themselves, so they are not used.
+ * A client of the Redlock algorithm, which builds a lock with a lease from independent Redis servers.
+ *
+ * The client sends `SET key random NX PX ttl` to every server. It holds the lock if a majority grants it and the lease has
+ * time left after subtracting the elapsed time and an allowance for clock drift. Otherwise it deletes its key on every
+ * server. The random value ensures that a client deletes only its own key.
+ *
+ * Example: with a lease of 1000 ms, 3 of 5 servers grant the lock within 30 ms. The client holds it, with 1000 - 30 - (10 +
+ * 2) = 958 ms left.
+ *
+ * Cost: one parallel round trip to all servers to acquire, and one to release.
+ * Source: redis.io, "Distributed Locks with Redis". The Node libraries are not used, because they retry on their own and have
+ * been unmaintained since 2022.
  */
 import { randomUUID } from 'node:crypto'
 import { Redis } from 'ioredis'
@@ -19,7 +28,7 @@ import { connect, SERVER_PORT, strictOptions } from '../shared/redis.ts'
 const ANSWER_LIMIT_MS = 50
 const CONNECT_LIMIT_MS = 200
 
-/** @throws what ioredis says when the server cannot be reached */
+/** @throws the driver's error when the server is unreachable */
 export const openServer = async (node: ClusterNode): Promise<Redis> => {
   const redis = new Redis({
     ...strictOptions,
@@ -32,7 +41,7 @@ export const openServer = async (node: ClusterNode): Promise<Redis> => {
   return redis
 }
 
-/** The part of a lease by which clocks may differ. */
+/** The allowance for clock drift, as a fraction of the lease. */
 const DRIFT = 0.01
 /** The precision with which Redis expires keys, ms. */
 const EXPIRY_MS = 2
@@ -97,7 +106,7 @@ const askAll = (
 ): Promise<readonly unknown[]> =>
   Promise.all(servers.map((server) => server.ask(question).catch(() => undefined)))
 
-/** A server with its connection. After an error the next question opens a new one. */
+/** A connection to one server. After an error, the next request reconnects. */
 class Server {
   private connection: Promise<Redis> | undefined
 
@@ -108,7 +117,7 @@ class Server {
     try {
       return await question(await this.connection)
     } catch (error) {
-      // An answer that comes late must not be taken for that to a later question.
+      // Close the connection, so that a late reply is not mistaken for the reply to a later request.
       this.close()
       throw error
     }

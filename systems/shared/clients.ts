@@ -1,6 +1,6 @@
 /**
- * What the clients of all systems share. A system says how it reads, writes and compares; here the calls of a workload are
- * translated into these operations.
+ * Helpers for the clients of all systems. A system supplies read, write and compare-and-set, and these helpers translate a
+ * workload's calls into those operations.
  */
 import {
   type Call,
@@ -16,8 +16,9 @@ import {
 export type Perform<C extends Call> = (call: C, signal: AbortSignal) => Promise<C['value']>
 
 /**
- * A client with its own connection. An operation that takes too long closes it, so that no later operation gets its answer.
- * @param classifyError turns an error into a `DefiniteError` where it proves that nothing happened
+ * Creates a client with its own connection. A timeout closes the connection, so that a later operation cannot receive a late
+ * response.
+ * @param classifyError turns an error into a `DefiniteError` if it proves that nothing happened
  */
 export const clientOn = <C extends Call>(
   connection: { close(): unknown },
@@ -43,7 +44,7 @@ export const clientOn = <C extends Call>(
 
 /** The operations on registers that a system offers. */
 export interface Registers {
-  /** Null: never written. */
+  /** Returns null for a register that was never written. */
   read(key: string, signal: AbortSignal): Promise<number | null>
   write(key: string, value: number, signal: AbortSignal): Promise<unknown>
   /** Writes `to` if the register holds `from`. @returns what it held */
@@ -82,7 +83,7 @@ export const onSet =
       ? elements.read(signal)
       : elements.add(call.value, signal).then(() => call.value)
 
-/** The read before a conditional write. If it fails, nothing was written. */
+/** Wraps the read that precedes a conditional write. Its failure is definite, because nothing has been written yet. */
 export const readFirst = async <T>(read: Promise<T>): Promise<T> => {
   try {
     return await read
@@ -95,7 +96,7 @@ export const readFirst = async <T>(read: Promise<T>): Promise<T> => {
 export const wholeOrNull = (found: unknown): number | null =>
   found === undefined || found === null ? null : parseWhole(found)
 
-/** A whole number that a system keeps, perhaps as text. @throws MalformedAnswer if it returned something else */
+/** Parses an integer that a system returned, possibly as text. @throws MalformedAnswer for any other value */
 export const parseWhole = (found: unknown): number => {
   // `Number` would also accept blanks and "0x1f". A numeric column of SQL may add zeros.
   const value = typeof found === 'string' && /^-?\d+(\.0+)?$/.test(found) ? Number(found) : found

@@ -14,7 +14,7 @@ const openOn = (cluster: Cluster, answer: Json) => {
   return { sent, command }
 }
 
-it('puts the answers that a plan has named into later commands of all clients', async () => {
+it('substitutes a saved response into the commands of other clients', async () => {
   const cluster = {} as Cluster
   const first = openOn(cluster, { rows: [['7', 7]] })
   const second = openOn(cluster, null)
@@ -23,7 +23,7 @@ it('puts the answers that a plan has named into later commands of all clients', 
   expect(second.sent).toEqual([{ text: 'a 7 b', value: [7] }])
 })
 
-it('sends nothing if there is no such answer', async () => {
+it('sends nothing if a placeholder refers to an unknown response', async () => {
   const { sent, command } = openOn({} as Cluster, null)
   await expect(command({ send: '{{it.rows}}' })).rejects.toThrow(DefiniteError)
   expect(sent).toEqual([])

@@ -9,10 +9,10 @@ import {
 } from '../../harness/index.ts'
 import { clientOn } from './clients.ts'
 
-/** The answers that a plan has named. All clients of a cluster share them. */
+/** The responses that a plan has saved under a name (`as`). All clients of a cluster share them. */
 const answersOf = new WeakMap<Cluster, Map<string, Json>>()
 
-/** @param send returns the answer as JSON. An error is an outcome that nobody knows. */
+/** @param send returns the response as JSON. Its errors are indefinite (`info`), unless it throws a DefiniteError. */
 export const openCommandsOn = (
   { cluster }: Pick<ClientContext, 'cluster'>,
   connection: { close(): unknown },
@@ -32,8 +32,9 @@ export const openCommandsOn = (
 }
 
 /**
- * Replaces `{{NAME}}` and `{{NAME.PLACE}}`, such as `{{rows.0.id}}`, by a named answer or a part of it. Text that is nothing but
- * that becomes the value itself. @throws DefiniteError if there is no such answer
+ * Replaces `{{NAME}}` and `{{NAME.PATH}}`, such as `{{rows.0.id}}`, with a saved response or a part of it. A string that
+ * consists of a single placeholder becomes the value itself and keeps its type.
+ * @throws DefiniteError if there is no such response
  */
 const fillIn = (command: Json, answers: ReadonlyMap<string, Json>): Json => {
   if (typeof command === 'string') {

@@ -1,4 +1,4 @@
-/** Asks nodes whether they are ready and whether they lead. */
+/** Helpers for readiness and leader checks. */
 import type { ClusterNode } from '../../harness/index.ts'
 import { messageOf } from './clients.ts'
 
@@ -7,7 +7,7 @@ export interface Limits {
   readonly signal?: AbortSignal
 }
 
-/** Does some work within a time limit. When it takes longer, calls `stop` and throws, even if the driver continues. */
+/** Runs `work` with a timeout. On timeout it calls `stop` and throws, even if the driver ignores the signal. */
 export const inTime = async <T>(
   { limitMs, signal }: Limits,
   stop: () => void,
@@ -31,7 +31,7 @@ export const inTime = async <T>(
   }
 }
 
-/** Does some work within a time limit on a new connection, and closes it. */
+/** Runs `work` on a new connection with a timeout, then closes the connection. */
 export const withConnection = async <C extends { close(): unknown }, T>(
   open: () => C | Promise<C>,
   limits: Limits,
@@ -60,7 +60,7 @@ export const withName = async <T>({ name }: ClusterNode, answer: Promise<T>): Pr
   }
 }
 
-/** The names of the nodes that answer that they lead. */
+/** The names of the nodes that claim to be the leader. */
 export const findPrimaries = async (
   nodes: readonly ClusterNode[],
   leads: (node: ClusterNode) => Promise<boolean>,

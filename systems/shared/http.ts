@@ -1,4 +1,4 @@
-/** An HTTP connection that sends each request once. */
+/** An HTTP connection that never retries a request. */
 import { Client, type Dispatcher } from 'undici'
 import type { ClusterNode, WallTime } from '../../harness/index.ts'
 
@@ -20,7 +20,7 @@ export class HttpConnection {
       // The caller's signal limits the time.
       headersTimeout: 0,
       bodyTimeout: 0,
-      // A server may answer without end.
+      // A faulty server may send an endless response.
       maxResponseSize: 256 * 2 ** 20,
     })
   }

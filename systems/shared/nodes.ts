@@ -4,7 +4,7 @@ import type { Member, Peer } from '../../harness/index.ts'
 /** The data of nodes is in subfolders, because the root of a mounted file system may contain lost+found. */
 export const DATA_FOLDER = '/data'
 
-/** Servers that all take clients: `n1`, `n2`, … */
+/** Creates members that all serve clients: `n1`, `n2`, … for the prefix `n`. */
 export const servers =
   (prefix: string) =>
   (nodes: number): readonly Member[] =>

@@ -6,7 +6,7 @@ import { onQueue } from './queues.ts'
 const never = new AbortController().signal
 const dequeue: QueueCall = { f: 'dequeue', value: null }
 
-/** A queue with these messages, of which clients have received `held` others. */
+/** A fake queue with these messages, plus `held` messages that are delivered but unacknowledged. */
 const queueOf = (texts: string[], held = 0) => {
   const acknowledged: string[] = []
   const perform = onQueue({} as Cluster, {
@@ -21,19 +21,19 @@ const queueOf = (texts: string[], held = 0) => {
 }
 
 describe('a dequeue', () => {
-  it('acknowledges what it returns', async () => {
+  it('acknowledges the message that it returns', async () => {
     const { acknowledged, perform } = queueOf(['7'])
     expect(await perform(dequeue, never)).toBe(7)
     expect(acknowledged).toEqual(['7'])
   })
 
-  it('does not acknowledge what is no element', async () => {
+  it('does not acknowledge a malformed message', async () => {
     const { acknowledged, perform } = queueOf(['x'])
     await expect(perform(dequeue, never)).rejects.toThrow(MalformedAnswer)
     expect(acknowledged).toEqual([])
   })
 
-  it('finds a queue empty only if no client has a message', async () => {
+  it('reports an empty queue only if no message is unacknowledged', async () => {
     expect(await queueOf([]).perform(dequeue, never)).toBeNull()
     await expect(queueOf([], 2).perform(dequeue, never)).rejects.toThrow('not acknowledged: 2')
   })

@@ -22,18 +22,18 @@ export const onQueue =
     if (message === undefined) return confirmEmpty(cluster, await queue.count(signal))
     heldSince.delete(cluster)
     const element = parseWhole(message.text)
-    // Nothing may come between this and the return: a message that is acknowledged and not returned would look lost.
+    // Return right after acknowledging: a message that is acknowledged but not returned would look lost.
     message.acknowledge()
     return element
   }
 
 /**
- * A queue delivers a message again when it knows that the client that had it is gone. After a partition, this may take as
- * long as the partition lasted. A message that stays away for longer does not come back by itself.
+ * How long to wait for a redelivery. A queue redelivers a message once it notices that the consumer is gone, which after a
+ * partition may take as long as the partition lasted. A message that is held for longer is treated as gone.
  */
 const HELD_LIMIT_MS = 45_000
 
-/** Since when messages have been with clients while no client received any. */
+/** When a dequeue first found only unacknowledged messages. Reset whenever a client receives a message. */
 const heldSince = new WeakMap<Cluster, number>()
 
 /** Returns null if the queue is empty. @throws if clients may still have messages */

@@ -22,10 +22,10 @@ export const strictOptions = {
   disableClientInfo: true,
 } as const satisfies RedisOptions
 
-/** Connects. @throws the reason of a failure, which ioredis reports only as an event */
+/** Connects. @throws the underlying error, which ioredis reports only as an event */
 export const connect = async (redis: Redis): Promise<void> => {
   let reason: unknown
-  // Stays, because ioredis prints errors if there is no listener.
+  // The listener is never removed, because ioredis prints errors if there is none.
   redis.on('error', (error: unknown) => {
     reason ??= error
   })
@@ -37,7 +37,7 @@ export const connect = async (redis: Redis): Promise<void> => {
   }
 }
 
-/** Asks one question on a new connection, and closes it. */
+/** Runs one query on a new connection, then closes the connection. */
 export const ask = async <T>(
   opened: Promise<Redis>,
   question: (redis: Redis) => Promise<T>,

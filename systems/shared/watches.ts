@@ -1,6 +1,6 @@
 /**
- * Watches as calls of limited time. A client keeps its watch open between two calls, and each call returns what arrived since
- * the last one.
+ * Turns a long-lived watch into a series of time-limited calls. A client keeps its watch open between calls, and each call
+ * returns the notifications that arrived since the previous one.
  */
 import { setTimeout } from 'node:timers/promises'
 import {
@@ -13,7 +13,7 @@ import {
 } from '../../harness/index.ts'
 import { type Perform, parseWhole } from './clients.ts'
 
-/** An open watch, and what it received since the last call. */
+/** An open watch, with the notifications that it received since the last call. */
 export class Watch {
   private notices: WatchNotice[] = []
   private end: { readonly compacted: number } | { readonly error: Error } | undefined
@@ -30,12 +30,12 @@ export class Watch {
     this.next = start
   }
 
-  /** Without changes, it is a progress notice. */
+  /** Records a notification. Without `changes`, it is a progress notification. */
   report(revision: number, changes?: readonly WatchedChange[]): void {
     this.notices.push(changes === undefined ? [revision] : [revision, changes])
   }
 
-  /** The server ended the watch: it has no changes from before this revision. */
+  /** The server ended the watch because it has compacted the history before this revision. */
   endCompacted(compacted: number): void {
     this.end ??= { compacted }
     this.wake()
@@ -46,7 +46,7 @@ export class Watch {
     this.wake()
   }
 
-  /** Waits for so long, or until the watch ends. @throws its error, once all that it received is returned */
+  /** Waits for `forMs`, or until the watch ends. @throws the watch's error, once all its notifications have been returned */
   async take(forMs: number, signal: AbortSignal): Promise<Partial<WatchValue>> {
     const ended = new Promise<void>((resolve) => {
       this.wake = resolve
@@ -76,7 +76,7 @@ export interface WatchedKeys {
   load(signal: AbortSignal): Promise<unknown>
 }
 
-/** Number of writes that a client has under way while it only makes logs grow. */
+/** The number of concurrent writes per client during a `load` call. */
 const PARALLEL = 100
 
 const load = async (keys: WatchedKeys, forMs: number, signal: AbortSignal): Promise<void> => {
@@ -116,11 +116,11 @@ export const onWatchedKeys = (keys: WatchedKeys): Perform<WatchCall> => {
   }
 }
 
-/** Changes as a text, for systems whose notifications contain only a name. */
+/** Encodes changes in a name, for systems whose notifications carry only a name: `[['a', 1], ['b', null]]` gives `a=1,b=,`. */
 export const nameOf = (changes: readonly WatchedChange[]): string =>
   changes.map(([key, value]) => `${key}=${value ?? ''},`).join('')
 
-/** The changes in such a text. Whatever follows the last comma is ignored. */
+/** The inverse of `nameOf`. Ignores any suffix after the last comma. */
 export const changesIn = (name: string): readonly WatchedChange[] =>
   name
     .split(',')

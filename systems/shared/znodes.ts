@@ -25,17 +25,17 @@ import {
 } from './clients.ts'
 
 export interface CreateMode {
-  /** It is deleted when its session ends. */
+  /** The znode is deleted when its session ends. */
   readonly ephemeral?: boolean
-  /** Its name ends with ten digits that are larger than those of all earlier children. */
+  /** The znode's name gets a ten-digit suffix that is larger than that of any earlier sibling. */
   readonly sequential?: boolean
 }
 
 export interface ZnodeSession {
   readonly name: string
-  /** Gets the path of each watch that fires, before the answers to later requests. */
+  /** Called with the path of each watch that fires, before the responses to later requests. */
   onChange(path: string, zxid: number): void
-  /** Creates the session. It lasts at least so long after its last request. */
+  /** Creates the session. It lasts for at least `timeoutMs` after its last request. */
   start(timeoutMs: number): Promise<unknown>
   /** Returns the path; undefined if the znode exists. */
   create(path: string, text: string, mode?: CreateMode): Promise<string | undefined>
@@ -48,7 +48,7 @@ export interface ZnodeSession {
   ): Promise<{ readonly text: string; readonly version: number } | undefined>
   getChildren(path: string): Promise<readonly string[]>
   sync(path: string): Promise<unknown>
-  /** Returns when a watch fires, or after so long. */
+  /** Returns when a watch fires, or after `mostMs`. */
   awaitChange(mostMs: number): Promise<unknown>
   /** Ends the session. */
   end(): Promise<unknown>
@@ -56,7 +56,7 @@ export interface ZnodeSession {
 }
 
 export interface ZnodeDriver<S extends ZnodeSession = ZnodeSession> {
-  /** @param signal returns that of the current operation */
+  /** @param signal returns the abort signal of the current operation */
   createSession(context: ClientContext, signal: () => AbortSignal): S
   classifyError(error: unknown): unknown
 }
@@ -150,7 +150,7 @@ const elements = (session: ZnodeSession, { options }: ClientContext) =>
     add: (element) => session.create(`${SET}/${element}`, ''),
   })
 
-/** Creating a session is a write, so a client's next session sees all that its last one saw. */
+/** Reads without `sync`. Creating a session is a write, so a client's next session sees everything that its last one saw. */
 const plainRegisters =
   (session: ZnodeSession): Perform<ReadWriteCall> =>
   async ({ f, key, value }) =>
@@ -198,6 +198,19 @@ const lockClient =
     return clientOn({ close: () => session?.close() }, perform, driver.classifyError)
   }
 
+/**
+ * Tries to take a lock for up to `LOCK_WAIT_MS`, and counts the watch notifications that it receives meanwhile.
+ *
+ * With `herd`, all clients try to create the same ephemeral znode. The losers watch it, so each release wakes all of them.
+ * With `queue`, each client creates an ephemeral sequential znode and watches only its predecessor. The lowest number holds
+ * the lock, and serves as the fencing token.
+ *
+ * Example: with znodes 3, 4 and 7, client 3 holds the lock, 4 watches 3, and 7 watches 4. If 4's session ends, 7 wakes up,
+ * lists the znodes again, and watches 3.
+ *
+ * Cost: with n waiting clients, a release sends up to n notifications with `herd`, and one with `queue`.
+ * Source: Hunt et al., "ZooKeeper", 2010, section 2.4.
+ */
 const acquire = async (
   session: ZnodeSession,
   lock: string,

@@ -1,4 +1,4 @@
-/** Which outcome a transaction has, whatever ends it and wherever. */
+/** Checks the outcome of a transaction for each step at which it can fail. */
 import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../harness/index.ts'
 import { alone, type Connection, transaction } from './connection.ts'
@@ -7,7 +7,7 @@ const statement = { name: 'any', text: 'SELECT 1' }
 const lost = new Error('Connection terminated unexpectedly')
 const refused = new Error('refused')
 
-/** A connection on which one step fails with an error; its server's word proves only `refused`. */
+/** A fake connection on which one step throws `error`. It classifies only `refused` as definite. */
 const failing = (step: 'run' | 'begin' | 'commit' | 'never', error?: unknown) => {
   const steps: string[] = []
   const take = async (name: string): Promise<void> => {
@@ -29,7 +29,7 @@ const outcomeOf = (connection: Connection): Promise<unknown> =>
 
 describe('a transaction', () => {
   it.each(['begin', 'run'] as const)(
-    'has not happened when its connection breaks at %s',
+    'fails definitely when its connection breaks at %s',
     async (step) => {
       const { connection, steps } = failing(step, lost)
       expect(await outcomeOf(connection)).toEqual(new DefiniteError(lost.message))
@@ -38,17 +38,17 @@ describe('a transaction', () => {
     },
   )
 
-  it('may have happened when its connection breaks at COMMIT', async () => {
+  it('is indefinite when its connection breaks at COMMIT', async () => {
     const { connection, steps } = failing('commit', lost)
     expect(await outcomeOf(connection)).toBe(lost)
     expect(steps).toEqual(['begin', 'run', 'commit'])
   })
 
-  it('has not happened when the server refuses its COMMIT', async () => {
+  it('fails definitely when the server rejects its COMMIT', async () => {
     expect(await outcomeOf(failing('commit', refused).connection)).toBeInstanceOf(DefiniteError)
   })
 
-  it('has not happened when the client itself gives it up', async () => {
+  it('fails definitely when the client aborts it', async () => {
     const { connection, steps } = failing('never')
     const poor = new DefiniteError('a1 has 3, less than 5')
     await expect(transaction(connection, () => Promise.reject(poor))).rejects.toBe(poor)
@@ -56,8 +56,8 @@ describe('a transaction', () => {
   })
 })
 
-describe('a statement that runs alone', () => {
-  it('may have happened when its connection breaks, and has not when the server refuses it', async () => {
+describe('a statement outside a transaction', () => {
+  it('is indefinite when its connection breaks, and fails definitely when the server rejects it', async () => {
     await expect(alone(failing('run', lost).connection, statement)).rejects.toBe(lost)
     await expect(alone(failing('run', refused).connection, statement)).rejects.toBeInstanceOf(
       DefiniteError,

@@ -12,7 +12,7 @@ import { messageOf, type Perform } from '../shared/clients.ts'
  */
 export const CONNECT_LIMIT_MS = 1500
 
-/** A statement with `?` for each value. Its name lets a server reuse the plan. */
+/** A statement with `?` placeholders. Its name lets a server reuse the query plan. */
 export interface Statement {
   readonly name: string
   readonly text: string
@@ -55,7 +55,7 @@ export const alone = async (
   }
 }
 
-/** Does some work in one transaction. @throws DefiniteError when it certainly was not committed */
+/** Runs `work` in one transaction. @throws DefiniteError when it certainly was not committed */
 export const transaction = async <T>(
   connection: Connection,
   work: () => Promise<T>,

@@ -3,13 +3,13 @@ import type { Connection, Statement } from './connection.ts'
 
 export interface Dialect {
   /**
-   * A statement that changes a column of the row with an id, or inserts the row. Its values are the id and the new value.
-   * @param change the column's new content, from the old one and the new value; the new value if absent
+   * A statement that updates one column of a row, or inserts the row. Its parameters are the ID and the new value.
+   * @param change builds the SQL expression for the update from the old and new values; defaults to the new value
    */
   upsert(table: string, column: string, change?: (old: string, value: string) => string): string
   /** A statement that changes a column of an existing row. Its values are the new value and the id. */
   update(table: string, column: string): string
-  /** Follows an INSERT: does nothing if the primary key exists. */
+  /** A suffix that makes an INSERT do nothing if the primary key exists. */
   readonly orNothing: string
   /** Whether a server accepts writes. */
   isWritable(connection: Connection): Promise<boolean>

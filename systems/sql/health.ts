@@ -4,7 +4,7 @@ import { findPrimaries, type Limits, withConnection, withName } from '../shared/
 import type { Connection, Row, Statement } from './connection.ts'
 import type { Dialect } from './dialect.ts'
 
-/** Long, because slow servers are ready, too. */
+/** Generous, because a slow server still counts as ready. */
 export const READY_LIMIT_MS = 1500
 const PRIMARY_LIMIT_MS = 300
 

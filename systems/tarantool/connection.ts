@@ -4,7 +4,7 @@ import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { inTime, type Limits } from '../shared/health.ts'
 import { PORT } from './nodes.ts'
 
-/** What one operation of a transaction does: its name, and its arguments. */
+/** One operation of a transaction: its name and arguments. */
 export type Operation = readonly [name: string, ...values: unknown[]]
 
 export class Connection {
@@ -36,7 +36,7 @@ export class Connection {
     return seen as readonly unknown[]
   }
 
-  /** Evaluates an expression of Lua. */
+  /** Evaluates a Lua expression. */
   async ask<T>(expression: string): Promise<T> {
     const [answer] = await this.driver.eval(`return ${expression}`)
     return answer as T

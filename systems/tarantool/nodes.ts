@@ -1,6 +1,6 @@
 /**
- * How Tarantool's instances start. Version 2.6.0 has no elections: the first instance is the primary for good, and the others are
- * read-only.
+ * How Tarantool's instances start. Version 2.6.0 has no elections: the first instance is always the primary, and the others
+ * are read-only.
  */
 
 import type { NodeSpec, Peer } from '../../harness/index.ts'
@@ -47,8 +47,9 @@ ${FUNCTIONS}`,
 }
 
 /**
- * Version 2.6.0 crashes right after it commits transactions that were waiting for replicas when the primary ended (a null fiber
- * in `txn_limbo_ack`). So a process of its own commits them first. Their clients got no answer, so either outcome is correct.
+ * Version 2.6.0 crashes right after it commits transactions that were waiting for replicas when the primary died (a null
+ * fiber in `txn_limbo_ack`). So a throwaway process commits them before the real one starts. Their clients got no response,
+ * so either outcome is correct.
  */
 const RECOVER = `
 if #require('fio').glob('${DATA_FOLDER}/*.snap') > 0 then
@@ -68,8 +69,8 @@ box.once('schism', function()
 end)`
 
 /**
- * \`transact\` performs operations such as \`{'w', 'x', 1}\` in one transaction, and returns what each of them saw. With \`confirmed\`, it
- * also writes: a write is committed only after all earlier ones.
+ * `transact` performs operations such as `{'w', 'x', 1}` in one transaction, and returns the result of each. With
+ * `confirmed`, it adds a dummy write, so that even a read-only transaction waits until all earlier writes are committed.
  */
 const FUNCTIONS = `
 local function get(key)

@@ -1,4 +1,4 @@
-/** The client against servers that answer, hang up or hang, on loopback: what it then claims. */
+/** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 import { createServer, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
@@ -18,7 +18,7 @@ const compareAndSet: RegisterCall = { f: 'cas', key: 1, value: [5, 6] }
 const { create, getData, setData, sync } = operations
 
 describe("ZooKeeper's client", () => {
-  it('claims nothing about a request whose connection broke, and does not repeat it', async () => {
+  it('reports a request as indefinite when the connection breaks, and does not retry it', async () => {
     const { context, requests } = await serve((_, socket) => socket.destroy())
     const client = await clients.register(context)
     expect(await failureOf(client, write)).not.toBeInstanceOf(DefiniteError)
@@ -28,7 +28,7 @@ describe("ZooKeeper's client", () => {
     await client.close()
   })
 
-  it('claims nothing about a request that was aborted on its way', async () => {
+  it('reports a request that is aborted in flight as indefinite', async () => {
     const { context, requests } = await serve(() => {})
     const client = await clients.register(context)
     const abort = new AbortController()
@@ -38,7 +38,7 @@ describe("ZooKeeper's client", () => {
     await client.close()
   })
 
-  it('makes a register that is not there, also when another client was faster', async () => {
+  it('tries to create a missing register, and writes again if another client created it first', async () => {
     const { context, requests } = await serve(answering(-101, -110, stat(1)))
     const client = await clients.register(context)
     expect(await client.invoke(write, never)).toBe(5)
@@ -46,7 +46,7 @@ describe("ZooKeeper's client", () => {
     await client.close()
   })
 
-  it('syncs before it reads, or does not', async () => {
+  it('syncs before a read, unless reads are plain', async () => {
     const { context, requests } = await serve(answering(0, -101, -101))
     const synced = await clients.register(context)
     expect(await synced.invoke(read, never)).toBeNull()
@@ -58,7 +58,7 @@ describe("ZooKeeper's client", () => {
     await plain.close()
   })
 
-  it('tells what a failed compare-and-set saw, and writes nothing', async () => {
+  it('reports the actual value when a compare-and-set fails, and writes nothing', async () => {
     const { context, requests } = await serve(answering(0, znode('7', 3)))
     const client = await clients.register(context)
     const error = await failureOf(client, compareAndSet)
@@ -68,14 +68,14 @@ describe("ZooKeeper's client", () => {
     await client.close()
   })
 
-  it('claims that nothing happened when its compare-and-set lost a race', async () => {
+  it('reports a definite failure when a compare-and-set loses a race', async () => {
     const { context } = await serve(answering(0, znode('5', 3), -103))
     const client = await clients.register(context)
     expect(await failureOf(client, compareAndSet)).toEqual(new DefiniteError('bad version'))
     await client.close()
   })
 
-  it('drops a connection whose answers come out of turn', async () => {
+  it('reports an indefinite error when responses arrive out of order', async () => {
     const { context } = await serve(({ xid }, socket) => socket.write(answer(xid + 1, 0)))
     const client = await clients.register(context)
     const error = await failureOf(client, write)
@@ -84,7 +84,7 @@ describe("ZooKeeper's client", () => {
     await client.close()
   })
 
-  it('does not open, nor wait for long, where the server hangs or nobody listens', async () => {
+  it('fails definitely when the server hangs in the handshake or the connection is refused', async () => {
     const { context } = await serve(() => {}, 'silent')
     const fail = async () => String(await failureOf(await clients.register(context), write))
     expect(await fail()).toBe('DefiniteError: no session in 1000 ms')
@@ -107,14 +107,14 @@ const answer = (xid: number, code: number, body = new Writer()): Buffer => {
   return new Writer().bytes(all).frame().subarray(4)
 }
 
-/** A znode's state, as setData answers. */
+/** A znode's stat, as setData returns it. */
 const stat = (version: number, before = new Writer()): Writer =>
   before.long(1n).long(1n).long(1n).long(1n).int(version)
 
-/** A znode's data and state, as getData answers. */
+/** A znode's data and stat, as getData returns them. */
 const znode = (text: string, version: number): Writer => stat(version, new Writer().text(text))
 
-/** Answers one request after the other: with an error code, or well. */
+/** Answers requests in order. A number is a result code (0 for success), and a Writer is the body of a success. */
 const answering = (...answers: readonly (number | Writer)[]) => {
   const left = [...answers]
   return ({ xid, operation }: Request, socket: Socket): void => {
@@ -124,7 +124,7 @@ const answering = (...answers: readonly (number | Writer)[]) => {
   }
 }
 
-/** A server that gives everybody a session, or nobody, and does one thing with every request. */
+/** Starts a fake server that passes every request to `behaviour`. A `silent` server never grants a session. */
 const serve = async (
   behaviour: (request: Request, socket: Socket) => void,
   greeting: 'welcome' | 'silent' = 'welcome',

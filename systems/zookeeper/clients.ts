@@ -44,7 +44,10 @@ class RecipeSession implements ZnodeSession {
     this.session.onAnswer = () => this.reportChanges()
   }
 
-  /** A notification that follows an answer in one packet would reach a recipe before it, so it waits for the next answer. */
+  /**
+   * Notifications are held until the next response. Otherwise a notification that follows a response in the same packet would
+   * reach the recipe before that response.
+   */
   private reportChanges(): void {
     for (const path of this.fired.splice(0)) this.onChange(path, 0)
   }

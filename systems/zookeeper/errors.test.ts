@@ -15,7 +15,7 @@ describe('a ZooKeeper error is definite', () => {
     expect(classifyError(new ZooKeeperError(code))).toEqual(new DefiniteError(message))
   })
 
-  it('when it is one already, and keeps what it saw', () => {
+  it('when it is already a Refused, which is returned unchanged', () => {
     const refused = new Refused([1, 2, 3])
     expect(classifyError(refused)).toBe(refused)
   })
@@ -25,7 +25,7 @@ describe('a ZooKeeper error is indefinite', () => {
   it.each([
     new ZooKeeperError(-1),
     new ZooKeeperError(-3),
-    // Connection loss and time-outs, should a server ever say so.
+    // Connection loss and timeout, in case a server ever sends these codes.
     new ZooKeeperError(-4),
     new ZooKeeperError(-7),
     // A code of a later version.
@@ -33,13 +33,13 @@ describe('a ZooKeeper error is indefinite', () => {
     new Error('the connection closed'),
     new Error('read ECONNRESET'),
     new RangeError('the message is too short'),
-    // The same code from somebody else proves nothing.
+    // The same code proves nothing unless it comes from ZooKeeper.
     Object.assign(new Error('bad version'), { code: -103 }),
   ])('when the change may have been made: $message', (error) => {
     expect(classifyError(error)).toBe(error)
   })
 
-  it('when it is no error at all', () => {
+  it('when the thrown value is not an Error', () => {
     expect(classifyError(-103)).toBe(-103)
   })
 })

@@ -6,7 +6,7 @@
 import { DefiniteError } from '../../harness/index.ts'
 import { ZooKeeperError } from './session.ts'
 
-/** System errors, inconsistencies and time-outs (-1 to -5, -7) are missing, because the change may have happened. */
+/** System errors, inconsistencies and timeouts (-1 to -5, -7) are omitted, because the change may have happened. */
 const refusals: ReadonlyMap<number, string> = new Map([
   [-8, 'bad arguments'],
   [-6, 'unimplemented'],

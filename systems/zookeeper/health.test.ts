@@ -20,13 +20,13 @@ describe('an ensemble of ZooKeeper', () => {
 })
 
 describe('the answer to srvr', () => {
-  it('names the mode', () => {
+  it('contains the mode', () => {
     expect(parseMode('Zookeeper version: 3.8.0\nLatency: 0\nMode: leader\nNode count: 7\n')).toBe(
       'leader',
     )
   })
 
-  it('names none while the server serves nobody', () => {
+  it('contains no mode while the server is not serving', () => {
     expect(parseMode('This ZooKeeper instance is not currently serving requests\n')).toBeUndefined()
     expect(parseMode('')).toBeUndefined()
   })

@@ -1,11 +1,11 @@
 /**
- * When ZooKeeper is ready, and which server leads. ZooKeeper is ready when one server leads, all others follow, and each
- * accepts a session, a write and a `sync`. The write creates the parents of all znodes. Servers are asked by the command
- * `srvr` whether they lead; in a partition two may say so.
+ * Readiness and leader checks for ZooKeeper. It is ready when one server leads, all others follow, and each accepts a
+ * session, a write and a `sync`. The write creates the parents of all znodes. The `srvr` command reports a server's role;
+ * during a partition, two servers may both claim to be the leader.
  *
- * At last the data is flushed to the disks. ZooKeeper does not flush its snapshots, and a server that loses the first one in
- * a power failure refuses to start ("No snapshot found, but there are log entries"). The operating system would flush it
- * within half a minute; tests should not depend on that.
+ * Finally, the check flushes the data to disk. ZooKeeper does not flush its snapshots, and a server that loses its first
+ * snapshot in a power failure refuses to start ("No snapshot found, but there are log entries"). The operating system would
+ * flush it within half a minute, but tests should not depend on that.
  */
 import { connect } from 'node:net'
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
@@ -20,7 +20,7 @@ import { create, NO_NODE, NODE_EXISTS, setData, sync, unless } from './tree.ts'
 const TIME_PATH = '/time'
 const TIME_LIMIT_MS = 2000
 
-/** The leader's time, which each write contains. Undefined for followers: nothing shows theirs. */
+/** Reads the leader's clock from the timestamp of a write. Undefined for followers, which do not expose theirs. */
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => {
   if ((await modeOf(node, signal)) !== 'leader') return undefined
   const ms = await withConnection(

@@ -10,7 +10,7 @@ const message = new Writer()
 const frame = message.text('a').text('').frame()
 
 describe("ZooKeeper's wire format", () => {
-  it('is read as it was written', () => {
+  it('round-trips through Writer and Reader', () => {
     const [read, ...more] = new Frames().take(frame)
     expect(more).toEqual([])
     const fields = new Reader(read!)
@@ -19,7 +19,7 @@ describe("ZooKeeper's wire format", () => {
     expect(fields.texts()).toEqual(['a', ''])
   })
 
-  it('comes in pieces of any size', () => {
+  it('is reassembled from chunks of any size', () => {
     const stream = Buffer.concat([frame, frame, frame])
     for (const size of [1, 3, frame.length - 1, frame.length + 2, stream.length]) {
       const frames = new Frames()
@@ -30,11 +30,11 @@ describe("ZooKeeper's wire format", () => {
     }
   })
 
-  it('has no text where its length is -1', () => {
+  it('decodes a length of -1 as an empty string', () => {
     expect(new Reader(new Writer().int(-1).frame().subarray(4)).text()).toBe('')
   })
 
-  it('refuses a message that is cut off', () => {
+  it('rejects a truncated message', () => {
     expect(() => new Reader(Buffer.from([0, 0, 0, 5, 1])).bytes()).toThrow(RangeError)
     expect(() => new Reader(Buffer.alloc(3)).int()).toThrow(RangeError)
   })

@@ -1,9 +1,9 @@
 /**
- * The part of ZooKeeper's wire format that is needed here (zookeeper.jute of 3.8). Numbers are big-endian. Texts, bytes and
- * messages begin with their length; -1 stands for none.
+ * The subset of ZooKeeper's wire format that schism needs (zookeeper.jute of 3.8). Numbers are big-endian. Strings, byte
+ * arrays and messages are prefixed with their length; -1 means null.
  */
 
-/** The codes of requests. */
+/** Request opcodes. */
 export const operations = {
   create: 1,
   exists: 3,
@@ -12,16 +12,16 @@ export const operations = {
   getChildren: 8,
   sync: 9,
   ping: 11,
-  /** As create, and answers the state of the new znode. */
+  /** Like `create`, but also returns the new znode's stat. */
   create2: 15,
   addWatch: 106,
   closeSession: -11,
 } as const
 
-/** The number of all pings. Their answers may come before those to earlier requests. */
+/** The xid of every ping. Ping responses may overtake the responses to earlier requests. */
 export const PING_XID = -2
 
-/** The number of all notifications of watches. */
+/** The xid of every watch notification. */
 export const WATCH_XID = -1
 
 /** Writes the fields of one message. */
@@ -52,7 +52,7 @@ export class Writer {
     return this.bytes(Buffer.from(value))
   }
 
-  /** The message, after its length. */
+  /** Returns the message, prefixed with its length. */
   frame(): Buffer {
     const body = Buffer.concat(this.parts)
     const length = Buffer.alloc(4)

@@ -14,7 +14,7 @@ const OPEN_LIMIT_MS = 1000
 /** How long the ensemble keeps a session without hearing from the client. */
 const SESSION_MS = 10_000
 
-/** An error that ZooKeeper answered, with its code. */
+/** An error response from ZooKeeper. */
 export class ZooKeeperError extends Error {
   override readonly name = 'ZooKeeperError'
   constructor(readonly code: number) {
@@ -22,7 +22,7 @@ export class ZooKeeperError extends Error {
   }
 }
 
-/** A request without an answer so far. */
+/** A request that awaits its response. */
 interface Pending {
   readonly xid: number
   readonly resolve: (answer: Reader) => void
@@ -34,7 +34,7 @@ export class Session {
   /** Ordered as sent; ZooKeeper answers in this order. */
   private readonly pending: Pending[] = []
   private xid = 0
-  /** Gets the path of each change that a watch reports, before the answers to later requests. */
+  /** Called with the path of each watch notification, before the responses to later requests. */
   onChange: (path: string) => void = () => {}
   onAnswer: () => void = () => {}
   onClose: (error: Error) => void = () => {}

@@ -24,10 +24,10 @@ export const create = async (
 
 const EPHEMERAL = 1
 
-/** Appended to the name of a new znode: a number that no other one has. */
+/** This flag appends a unique sequence number to the new znode's name. */
 const SEQUENTIAL = 2
 
-/** Creates a znode whose name ends with a number. @returns the transaction */
+/** Creates a sequential znode. @returns the zxid of its creation */
 export const createNumbered = async (session: Session, path: string): Promise<number> => {
   const answer = await session.call(operations.create2, (request) =>
     newZnode(request, path, '').int(SEQUENTIAL),
@@ -40,7 +40,8 @@ const newZnode = (request: Writer, path: string, text: string): Writer =>
   request.text(path).text(text).int(1).int(ALL).text('world').text('anyone')
 
 /**
- * The transactions that created a znode and that last changed its children. @param watches whether to set a one-time watch
+ * Returns the zxids of a znode's creation and of the last change to its children.
+ * @param watches whether to set a one-time watch
  */
 export const getTransactions = async (
   session: Session,
@@ -49,7 +50,7 @@ export const getTransactions = async (
 ): Promise<{ readonly created: number; readonly children: number }> => {
   const stat = await session.call(operations.exists, (request) => request.text(path).bool(watches))
   const created = Number(stat.long())
-  // Skips the last change of the data, both times, three versions, the owner and two lengths.
+  // Skips mzxid, ctime, mtime, three versions, the ephemeral owner, the data length and the number of children.
   for (let field = 0; field < 3; field++) stat.long()
   for (let field = 0; field < 3; field++) stat.int()
   stat.long()
@@ -64,7 +65,7 @@ export const addWatch = (session: Session, path: string): Promise<unknown> =>
 /** The mode of a persistent watch that includes children. */
 const RECURSIVE = 1
 
-/** The text and the version of a znode on the own server; undefined when there is none. */
+/** Reads a znode's data and version from the session's server; undefined if the znode does not exist. */
 export const getData = async (
   session: Session,
   path: string,
@@ -76,7 +77,7 @@ export const getData = async (
   )
   if (answer === undefined) return undefined
   const text = answer.text()
-  // Skips the transactions that created and modified the znode, and their times.
+  // Skips czxid, mzxid, ctime and mtime.
   for (let field = 0; field < 4; field++) answer.long()
   return { text, version: answer.int() }
 }
@@ -94,20 +95,20 @@ export const setData = async (
   const stat = await session.call(operations.setData, (request) =>
     request.text(path).text(text).int(version),
   )
-  // Skips the transactions that created and modified the znode, and the time of the first.
+  // Skips czxid, mzxid and ctime.
   for (let field = 0; field < 3; field++) stat.long()
   return Number(stat.long())
 }
 
-/** The names of a znode's children on the own server. */
+/** Reads the names of a znode's children from the session's server. */
 export const getChildren = async (session: Session, path: string): Promise<readonly string[]> =>
   (await session.call(operations.getChildren, (request) => request.text(path).bool(false))).texts()
 
-/** Waits until the own server has everything that the leader had. */
+/** Waits until the session's server has caught up with the leader. */
 export const sync = (session: Session, path: string): Promise<unknown> =>
   session.call(operations.sync, (request) => request.text(path))
 
-/** The answer; undefined when ZooKeeper refuses with this code. */
+/** Returns the response, or undefined if ZooKeeper fails with this error code. */
 export const unless = async <T>(code: number, answer: Promise<T>): Promise<T | undefined> => {
   try {
     return await answer

@@ -1,7 +1,8 @@
 /**
- * Watches as persistent recursive watches (ZooKeeper 3.6). Each transaction creates one znode whose name tells its changes,
- * because a notification contains only a path. The revision is the znode's creating transaction (zxid); as znodes stay, it
- * can be read after the notification. ZooKeeper keeps no history, so every watch starts now.
+ * Implements watches with persistent recursive watches (ZooKeeper 3.6). A notification carries only a path, so each
+ * transaction creates one znode whose name encodes its changes. The revision is the znode's creation zxid, which the client
+ * reads after the notification; these znodes are never deleted. ZooKeeper keeps no history, so every watch starts at the
+ * current revision.
  */
 import type { Client, ClientContext, WatchCall } from '../../harness/index.ts'
 import { clientOn } from '../shared/clients.ts'
@@ -15,7 +16,7 @@ export const LOADED = '/load'
 
 export const openWatch = async (context: ClientContext): Promise<Client<WatchCall>> => {
   const session = await Session.open(context.node)
-  // A session has one watch of a path at most, so each watch has its own session.
+  // A session can watch a path only once, so each watch has its own session.
   const watching = new Set<Session>()
   const close = (): void => {
     for (const one of [session, ...watching]) one.close()
@@ -43,8 +44,8 @@ export const openWatch = async (context: ClientContext): Promise<Client<WatchCal
 }
 
 /**
- * The watch covers all transactions after the last one that the server had executed once the watch was set. Notifications of
- * earlier ones are ignored.
+ * Sets the watch, then reads the zxid of the latest change. The watch starts after that zxid, and ignores notifications of
+ * earlier transactions.
  */
 const startWatch = async (session: Session, isMixed: boolean): Promise<Watch> => {
   let begin = (_: { readonly watch: Watch; readonly from: number }): void => {}

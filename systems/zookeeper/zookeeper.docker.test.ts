@@ -1,7 +1,4 @@
-/**
- * What is particular to ZooKeeper: its two kinds of reads, set apart by an isolated follower, its races, and
- * that it syncs what it acknowledges.
- */
+/** ZooKeeper-specific tests: plain and synced reads on an isolated follower, concurrent writers, and durability. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/cluster/cluster.ts'
 import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
@@ -27,7 +24,7 @@ describe('an ensemble of ZooKeeper', () => {
       systemName: 'zookeeper',
       system,
       nodes: 3,
-      // A follower that is cut off goes on answering for five ticks: ten seconds to look at it.
+      // An isolated follower keeps serving for five ticks, which gives the test ten seconds.
       options: { reads: 'sync', 'tick-time-ms': 2000 },
       needs: { 'lose-unsynced': ['processes', 'volume'] },
       progress: () => {},
@@ -37,7 +34,7 @@ describe('an ensemble of ZooKeeper', () => {
   })
   afterAll(() => cluster?.down())
 
-  it('lets all of many writers of a new register through, and one of many compare-and-sets', async () => {
+  it('accepts all concurrent writes to a new register, and exactly one concurrent compare-and-set', async () => {
     const nodes = [...cluster.nodes, ...cluster.nodes]
     const clients = await Promise.all(nodes.map((node) => open(node)))
     for (let round = 0; round < 10; round++) {
@@ -57,7 +54,7 @@ describe('an ensemble of ZooKeeper', () => {
     await Promise.all(clients.map((client) => client.close()))
   })
 
-  it('answers plain reads with what is no longer true, and those after a sync not at all', async () => {
+  it('serves stale plain reads on an isolated follower, and does not answer synced reads there', async () => {
     const [leader] = await cluster.primaries()
     const follower = cluster.nodes.find(({ name }) => name !== leader)!
     const elsewhere = await open(cluster.nodes.find(({ name }) => name === leader)!)
@@ -83,7 +80,7 @@ describe('an ensemble of ZooKeeper', () => {
     await Promise.all([elsewhere, plain, synced, healed].map((client) => client.close()))
   })
 
-  it('starts again and has lost nothing when all servers lost power right after their start', async () => {
+  it('loses no acknowledged write when all servers lose power soon after they start', async () => {
     const names = cluster.nodes.map(({ name }) => name)
     const writer = await open(cluster.nodes[0]!)
     let last = 0
@@ -103,7 +100,7 @@ describe('an ensemble of ZooKeeper', () => {
 
     const reader = await open(cluster.nodes[1]!)
     const kept = await reader.invoke({ f: 'read', key: 'power', value: null }, never)
-    // The one that was under way may have been written, too.
+    // The write that was in flight may have succeeded too.
     expect([last, last + 1]).toContain(kept)
     await Promise.all([writer, reader].map((client) => client.close()))
   })

@@ -1,6 +1,6 @@
 /**
- * Uses a client program of the user: `--client stdio:COMMAND`. docs/stdio-client.md describes the messages. A program that
- * prints anything else, ends, or takes twice the time limit of an operation is broken, and the run fails.
+ * Runs the user's own client program: `--client stdio:COMMAND`. docs/stdio-client.md describes the messages. The run fails if
+ * the program prints anything else, exits, or takes twice the operation timeout to answer.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import {
@@ -24,13 +24,13 @@ import {
 } from '../../../harness/index.ts'
 import { EndedProgram, type Message, Program, quoted } from './program.ts'
 
-/** The version of the messages. */
+/** The protocol version. */
 const VERSION = 1
 /** The time limit of operations outside a run, ms. */
 const USUAL_MS = 3000
-/** The pause between two checks whether a system is ready, ms. Each check starts a program. */
+/** The pause between readiness checks, ms. Each check starts a program. */
 const PAUSE_MS = 300
-/** The time limit of the question whether a node leads, ms. */
+/** The timeout of a leader query, ms. */
 const ASK_MS = 1000
 
 const start = async (target: Target, dataType: string): Promise<Program> => {
@@ -61,7 +61,7 @@ const start = async (target: Target, dataType: string): Promise<Program> => {
   }
 }
 
-/** Reads the value of an answer `ok`; undefined if it does not fit the operation. */
+/** Parses the value of an `ok` response; undefined if it is invalid for the operation. */
 type Read = (call: Call, value: unknown) => unknown
 
 const opened =
@@ -96,7 +96,7 @@ const opened =
           if (isClosing) program.close()
         }
       },
-      // Waits for answers, because a program that does not answer is broken.
+      // Let a pending request finish first, so that a program that hangs is still reported as broken.
       close: async () => {
         isClosing = true
         if (open === 0) program.close()
@@ -124,7 +124,7 @@ const completed = (call: Call, answer: Message, read: Read, program: Program): u
           throw new Refused([...(call.value as readonly number[]), saw])
         throw program.break(`saw ${quoted(JSON.stringify(saw))}: expected a whole number or null`)
       }
-      // The lock is taken: that is an answer, and the program goes on.
+      // A contended lock is a normal outcome, so the program keeps running.
       if (call.f === 'acquire' && error === undefined) throw new Refused(call.value)
       throw new DefiniteError(said)
     case 'malformed':
@@ -138,25 +138,25 @@ const completed = (call: Call, answer: Message, read: Read, program: Program): u
   }
 }
 
-/** A number as text means that the program forgot to convert it, which is not the system's mistake. */
+/** Detects numbers sent as strings. These are a bug in the client program, not in the system under test. */
 const hasUnconvertedNumber = (value: unknown): boolean =>
   Array.isArray(value)
     ? value.some(hasUnconvertedNumber)
     : typeof value === 'string' && /^-?\d+$/.test(value)
 
-/** What the system returned, as the program passes it on. The run checks its form, as for every client. */
+/** Passes the system's value through. The run validates it, as it does for every client. */
 const passOn = (value: unknown): unknown => (hasUnconvertedNumber(value) ? undefined : value)
 
-/** Only this operation returns something; all others return their own value, whatever the answer contains. */
+/** Only the operation named `reading` returns the response's value. All others complete with their invocation's value. */
 const readFrom =
   (reading: string): Read =>
   ({ f, value: asked }, value) =>
     f === reading ? passOn(value) : asked
 
-/** Go writes an empty list as null, which is the program's mistake, too. */
+/** Rejects null as a bug in the client program: Go serializes an empty (nil) list as null. */
 const readSet: Read = (call, value) => readFrom('read')(call, value ?? undefined)
 
-/** The answer repeats the operations of the transaction, and each read has what it returned. */
+/** The response must repeat the transaction's micro-operations, with the value of each read filled in. */
 const readTransaction: Read = (call, value) => {
   const asked = call.value as readonly (readonly unknown[])[]
   if (!Array.isArray(value) || value.length !== asked.length) return undefined
@@ -175,7 +175,7 @@ const readLock: Read = ({ f, value: asked }, token = null) => {
   return Number.isSafeInteger(token) ? { ...(asked as object), token } : undefined
 }
 
-/** By node, the client that asks whether it leads. It ends after this time without a question, ms. */
+/** Caches one client per node for leader queries. A client is closed after `IDLE_MS` without a query. */
 const observers = new Map<string, { readonly client: Client; readonly timer: NodeJS.Timeout }>()
 const IDLE_MS = 1500
 const openObserver = opened('leader', (_, value) =>

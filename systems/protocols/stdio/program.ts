@@ -20,21 +20,21 @@ const KEPT_ERRORS = 8192
 
 export type Message = Readonly<Record<string, unknown>>
 
-/** The program ended. While the system starts, the reason may be that it could not connect. */
+/** The program exited. While the system is starting, this may only mean that it could not connect. */
 export class EndedProgram extends BrokenClient {}
 
 export class Program {
   private readonly child
   private unread = ''
   private errors = ''
-  /** Waits for the next line. */
+  /** The pending request, which the next line of output answers. */
   private waiting:
     | { readonly resolve: (message: Message) => void; readonly reject: (error: Error) => void }
     | undefined
   private broken: BrokenClient | undefined
   private closed = false
 
-  /** Starts it, in a shell. @param node whose clients it is, for messages */
+  /** Starts the program in a shell. @param node the name of the client's node, for error messages */
   constructor(
     private readonly command: string,
     private readonly node: string,
@@ -71,7 +71,7 @@ export class Program {
     throw this.break(`answered init with ${quoted(JSON.stringify(answer))}: expected init_ok`)
   }
 
-  /** Sends a request and waits for the answer. There must be no other request. @throws BrokenClient */
+  /** Sends a request and waits for the response. Only one request may be pending at a time. @throws BrokenClient */
   async ask(message: Readonly<Record<string, Json>>): Promise<Message> {
     if (this.broken !== undefined) throw this.broken
     return new Promise((resolve, reject) => {
@@ -80,7 +80,7 @@ export class Program {
     })
   }
 
-  /** Marks the program as broken, ends it and rejects the open request. */
+  /** Marks the program as broken, kills it, and rejects the pending request. */
   break(how: string, Kind: typeof BrokenClient = BrokenClient): BrokenClient {
     const what = `the client program ${this.command} (for ${this.node}) ${how}`
     this.broken ??= new Kind([what, ...this.lastErrors()].join('\n'))

@@ -1,4 +1,4 @@
-/** Client programs that keep the protocol, and those that break it: what is then said of the operation and of the run. */
+/** Tests client programs that follow or violate the protocol, and the outcomes and errors that result. */
 
 import { randomInt } from 'node:crypto'
 import { execa } from 'execa'
@@ -36,21 +36,21 @@ const targetOf = (argument: string, timeoutMs = 200): Target => {
   }
 }
 
-/** A client program that does this at each request, in shell, and this at its start. */
+/** A shell client program that runs `init` at startup and `answer` for each request. */
 const answering = (answer: string, init = says({ type: 'init_ok' })): string =>
   `read -r init; ${init}; while read -r request; do ${answer}; done`
 
-/** Shell that prints a message. */
+/** A shell command that prints a message. */
 const says = (message: object): string => `echo '${JSON.stringify(message)}'`
 
 const read: RegisterCall = { f: 'read', key: 1, value: null }
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
 
-/** What an operation completes with, or fails with, when it is given so many ms. */
+/** Runs one operation with a timeout of `ms`, and returns its value or error. */
 const ended = async (command: string, call: RegisterCall, ms = 60_000): Promise<unknown> => {
   const client = await stdio.clients.register(targetOf(command, 2000))
   const outcome = client.invoke(call, AbortSignal.timeout(ms)).catch((error: unknown) => error)
-  // As the harness does at a time-out: it does not wait.
+  // Close without waiting for the operation, as the harness does after a timeout.
   await client.close()
   return outcome
 }
@@ -100,13 +100,13 @@ describe('a client program', () => {
     await expect(read({ type: 'malformed', value: 'x' })).rejects.toThrow(MalformedAnswer)
   })
 
-  test.each([true, false])('says whether its node leads: %s', async (value) => {
+  test.each([true, false])('reports whether its node leads: %s', async (value) => {
     expect(await stdio.isPrimary(targetOf(answering(says({ id: 1, type: 'ok', value }))))).toBe(
       value,
     )
   })
 
-  test('is told where it is to connect', async () => {
+  test('receives the node addresses in its init message', async () => {
     const error = await stdio.clients
       .register(targetOf(answering(':', 'echo "$init" >&2; exit 1')))
       .catch((error: Error) => error)
@@ -120,12 +120,12 @@ describe('a client program', () => {
     })
   })
 
-  test('is sent one request a line', async () => {
+  test('receives each request as one line of JSON', async () => {
     const error = await ended(answering('echo "$request" >&2; exit 1'), write)
     expect(JSON.parse((error as Error).message.split('\n')[1]!)).toEqual({ id: 1, ...write })
   })
 
-  test('says what an operation came to', async () => {
+  test('reports an operation as ok, fail or info', async () => {
     const reply = (message: object) => answering(says({ id: 1, ...message }))
     expect(await ended(reply({ type: 'ok', value: 7 }), read)).toBe(7)
     expect(await ended(reply({ type: 'ok', value: null }), read)).toBeNull()
@@ -142,7 +142,7 @@ describe('a client program', () => {
     expect((refused as Refused).value).toEqual([1, 2, 6])
   })
 
-  test('that cannot connect is no broken one', async () => {
+  test('that cannot connect is not considered broken', async () => {
     const command = answering(':', says({ type: 'init_error', error: 'refused' }))
     const error = await stdio.clients.register(targetOf(command)).catch((error) => error)
     expect(error).toEqual(new Error('refused'))
@@ -179,7 +179,7 @@ describe('a client program', () => {
     expect((error as Error).message).toMatch(message)
   })
 
-  test('that does not answer init as it should is broken', async () => {
+  test('that answers init incorrectly is broken', async () => {
     const command = answering(':', says({ type: 'hello' }))
     const error = await stdio.clients.register(targetOf(command)).catch((error) => error)
     expect(error).toBeInstanceOf(BrokenClient)
@@ -194,7 +194,7 @@ describe('a client program', () => {
     expect((hung as Error).message).toMatch(/did not answer .* in time/)
   })
 
-  test('takes what it has started with it when it must be killed', async () => {
+  test('is killed together with its child processes', async () => {
     const mark = `${process.pid}.${randomInt(1_000_000)}`
     const hung = await ended(answering(`sleep 60.${mark} | cat`), write, 20)
     expect(hung).toBeInstanceOf(BrokenClient)
@@ -202,7 +202,7 @@ describe('a client program', () => {
     await expect.poll(async () => (await left()).stdout).toBe('')
   })
 
-  test('that does not exist is said at once', async () => {
+  test('that does not exist causes a usage error', async () => {
     const error = await stdio.ready(targetOf('no-such-program --at-all')).catch((error) => error)
     expect(error).toBeInstanceOf(UsageError)
     expect(error.message).toMatch(/no-such-program.*not found/)

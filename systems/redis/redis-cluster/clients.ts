@@ -1,4 +1,4 @@
-/** The data types of Redis with Sentinel, on keys that are spread over the shards. */
+/** Reuses the clients of Redis with Sentinel, on keys that are spread across the shards. */
 
 import type {
   Client,
@@ -13,7 +13,7 @@ import { logOf } from '../redis-sentinel/log.ts'
 import type { ServerContext } from '../redis-sentinel/options.ts'
 import { openCluster } from './connection.ts'
 
-/** One in each of three shards. */
+/** Each of these keys hashes to a different shard. */
 export const SET_KEYS = ['set:0', 'set:1', 'set:2']
 
 export const openRegister = async (context: ServerContext): Promise<Client<RegisterCall>> =>

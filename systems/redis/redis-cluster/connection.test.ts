@@ -1,4 +1,4 @@
-/** The cluster client against servers that redirect, hang up or do not run: what it then claims. */
+/** Checks which outcome the cluster client reports when fake servers redirect, disconnect or are down. */
 
 import type { Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
@@ -18,7 +18,7 @@ afterEach(() => Promise.all(loopbacks.map((loopback) => loopback.stop())))
 
 const HOST = '127.0.0.1'
 
-/** Two servers. The client knows the first one, which claims to have all keys and names the second one when it gets a write. */
+/** Starts two servers. The client knows only the first, which claims all slots but redirects writes to the second. */
 const serve = async (
   write: (socket: Socket) => void,
 ): Promise<{
@@ -46,7 +46,7 @@ const serve = async (
 const writesTo = (commands: readonly string[]): number =>
   commands.filter((name) => name === 'set').length
 
-test('a client goes to the server that has a key', async () => {
+test('a client follows a redirect to the server that owns the key', async () => {
   const { context, commands } = await serve(says('+OK\r\n'))
   const client = await openRegister(context)
   expect(await client.invoke(write, never)).toBe(5)
@@ -54,7 +54,7 @@ test('a client goes to the server that has a key', async () => {
   await client.close()
 })
 
-test('a write whose connection closes may have happened, and is not repeated', async () => {
+test('a write whose connection closes is indefinite, and is not retried', async () => {
   const { context, commands } = await serve((socket) => socket.destroy())
   const client = await openRegister(context)
   expect(await failureOf(client, write)).not.toBeInstanceOf(DefiniteError)
@@ -62,7 +62,7 @@ test('a write whose connection closes may have happened, and is not repeated', a
   await client.close()
 })
 
-test('a write certainly did not happen if the server that has the key does not run', async () => {
+test('a write fails definitely if the server that owns the key is down', async () => {
   const { context } = await serve(says('+OK\r\n'))
   const client = await openRegister(context)
   await loopbacks[1].stop()

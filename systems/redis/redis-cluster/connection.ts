@@ -1,7 +1,7 @@
 /**
- * A client of the whole cluster: ioredis finds the server that has a key, and follows its redirects (MOVED and ASK). It only
- * repeats what a server refused. It reports a command that it never sent like one whose answer is lost, so this file tells them
- * apart.
+ * A cluster client: ioredis finds the server that owns a key and follows redirects (MOVED and ASK). It retries only commands
+ * that a server rejected. It reports an unsent command with the same error as a lost response, so this file distinguishes the
+ * two.
  */
 import type { Socket } from 'node:net'
 import { Cluster, type Command, type RedisOptions } from 'ioredis'
@@ -29,14 +29,14 @@ class StrictCluster extends Cluster {
       return write(socket)
     }
     command.reject = (error) => {
-      // A server whose connection is still open has refused the command: it named another one, which did not get it.
+      // If the last socket that carried the command is still open, that server redirected it, and the new server never got it.
       const isUnsent = error.message === CLOSED && sentTo?.destroyed !== true
       reject(isUnsent ? new DefiniteError('no connection to the server that has the key') : error)
     }
     return super.sendCommand(command, ...place)
   }
 
-  /** Asks the server that executed the last command. */
+  /** Sends WAIT to the server that executed the last command. */
   override wait(replicas: number, limitMs: number): Promise<number> {
     const server = this.nodes().find(({ stream }) => stream === this.socket)
     if (server === undefined) throw new Error('the connection is closed')

@@ -36,8 +36,8 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
 }
 
 /**
- * The primary of the first shard, and in a partition perhaps two. It stands for the primaries of all shards, so that faults on
- * the primary leave a majority of them, which has to elect a new one.
+ * Returns the primary of the first shard (possibly two during a partition). The other shards' primaries are left out, so that
+ * a fault that targets the primary leaves a majority of primaries to elect a replacement.
  */
 export const primaries: NonNullable<System['primaries']> = ({ nodes }, signal) =>
   findPrimaries(nodes, (node) =>
@@ -50,7 +50,7 @@ export const primaries: NonNullable<System['primaries']> = ({ nodes }, signal) =
 export const wallTime: NonNullable<System['wallTime']> = (node, _, signal) =>
   ask(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, readClock)
 
-/** What a server knows about another one, or about itself. */
+/** One line of CLUSTER NODES. */
 interface Known {
   readonly id: string
   readonly flags: readonly string[]
@@ -79,7 +79,7 @@ export const unready = (list: readonly Known[], expected: number): string | unde
   return lost.length === 0 ? undefined : `does not reach ${lost.length} other servers`
 }
 
-/** Which server has which slots, in a form that can be compared. */
+/** Serializes the slot assignment canonically, so that the servers' views can be compared. */
 const owners = (list: readonly Known[]): string =>
   list
     .flatMap(({ id, slots }) => (slots.length === 0 ? [] : [[id, ...slots].join(' ')]))

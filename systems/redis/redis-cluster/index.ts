@@ -1,6 +1,6 @@
 /**
- * Redis Cluster: three shards, each with a primary and replicas that follow it asynchronously. The primaries elect a replica of a
- * shard whose primary they do not reach. Clients find the server that has a key by the library's cluster client.
+ * Redis Cluster: three shards, each with a primary and asynchronous replicas. When a shard's primary is unreachable, the
+ * other primaries elect one of its replicas. Clients use the driver's cluster client to find the server that owns a key.
  */
 
 import { type Claim, defineSystem } from '../../../harness/index.ts'
@@ -33,7 +33,7 @@ export default defineSystem({
   members: servers('r'),
   spec,
   hasAllInDataFolder: true,
-  // A server without its list of nodes is a new one, which operators have to add to the cluster.
+  // A server that has lost its nodes.conf is a new node, which an operator would have to add to the cluster.
   spareDisks: 0,
   ready,
   primaries,

@@ -1,6 +1,6 @@
 /**
- * How the servers of a cluster start. Each finds the whole cluster in its list of nodes (`nodes.conf`), as it would be after
- * `redis-cli --cluster create`, and keeps that list up to date from then on.
+ * How the servers of a cluster start. Each gets a `nodes.conf` that already lists the whole cluster, as it would after
+ * `redis-cli --cluster create`, and maintains that file from then on.
  */
 
 import type { NodeSpec, Peer } from '../../../harness/index.ts'
@@ -50,7 +50,7 @@ const serverConfiguration = ({
   'repl-diskless-sync-delay 0',
 ]
 
-/** The list of nodes as the server of `node` saves it. The first peers are the primaries. */
+/** Renders the `nodes.conf` of `node`. The first `SHARDS` peers are the primaries. */
 export const clusterList = (node: Peer, peers: readonly Peer[]): string => {
   const lines = peers.map((peer, at) => {
     const shard = at % SHARDS
@@ -60,7 +60,7 @@ export const clusterList = (node: Peer, peers: readonly Peer[]): string => {
       `${peer.address}:${SERVER_PORT}@${BUS_PORT}`,
       [...(peer.name === node.name ? ['myself'] : []), isPrimary ? 'master' : 'slave'].join(),
       isPrimary ? '-' : idOf(peers[shard]!),
-      // Last ping and last answer: none.
+      // The times of the last ping and pong: none yet.
       ...[0, 0],
       // The epoch of the shard's configuration.
       shard + 1,

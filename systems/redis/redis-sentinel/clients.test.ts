@@ -1,4 +1,4 @@
-/** The client against servers that answer, hang up or hang, on loopback: what it then claims. */
+/** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 
 import type { Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -12,7 +12,7 @@ import { type ServerContext, serverOptions } from './options.ts'
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
 
 describe("Redis' client", () => {
-  it('claims nothing about a command in flight when its connection closes, nor repeats it', async () => {
+  it('reports a command as indefinite when the connection breaks, and does not retry it', async () => {
     const { context, commands } = await serve({ set: (socket) => socket.destroy() })
     const client = await openRegister(context)
     expect(await failureOf(client, write)).not.toBeInstanceOf(DefiniteError)
@@ -20,7 +20,7 @@ describe("Redis' client", () => {
     await client.close()
   })
 
-  it('knows that a command given to a closed connection was not sent', async () => {
+  it('reports a command on a closed connection as a definite failure', async () => {
     const { context, commands } = await serve({ get: (socket) => socket.destroy() })
     const client = await openRegister(context)
     await failureOf(client, { f: 'read', key: 1, value: null })
@@ -29,7 +29,7 @@ describe("Redis' client", () => {
     await client.close()
   })
 
-  it('claims nothing about a command that is aborted, and lets its connection go', async () => {
+  it('reports an aborted command as indefinite, and closes its connection', async () => {
     const { context, sockets } = await serve({ set: () => {} })
     const client = await openRegister(context)
     const abort = new AbortController()
@@ -38,7 +38,7 @@ describe("Redis' client", () => {
     await expect.poll(() => [...sockets].filter((socket) => !socket.destroyed)).toHaveLength(0)
   })
 
-  it('sends nothing when it is aborted before', async () => {
+  it('sends nothing if the signal is already aborted', async () => {
     const { context, commands } = await serve({})
     const client = await openRegister(context)
     expect(await failureOf(client, write, AbortSignal.abort())).toBeInstanceOf(DefiniteError)
@@ -46,7 +46,7 @@ describe("Redis' client", () => {
     await client.close()
   })
 
-  it('takes a refusal as definite', async () => {
+  it('reports a rejected command as a definite failure', async () => {
     const { context } = await serve({ set: says("-READONLY You can't write\r\n") })
     const client = await openRegister(context)
     expect(await failureOf(client, write)).toBeInstanceOf(DefiniteError)
@@ -55,16 +55,16 @@ describe("Redis' client", () => {
 
   it.each([
     ['too few replicas acknowledged', ':1\r\n'],
-    // The write is done; that the server is a replica by now does not undo it.
+    // The write was executed, even though the server has since become a replica.
     ['the server refuses to wait', '-READONLY You are a replica\r\n'],
-  ])('claims nothing about a write when %s', async (_, reply) => {
+  ])('reports a write as indefinite when %s', async (_, reply) => {
     const { context } = await serve({ set: says('+OK\r\n'), wait: says(reply) }, { wait: 2 })
     const client = await openRegister(context)
     expect(await failureOf(client, write)).not.toBeInstanceOf(DefiniteError)
     await client.close()
   })
 
-  it('tells what a failed compare-and-set saw', async () => {
+  it('reports the actual value when a compare-and-set fails', async () => {
     const { context } = await serve({ eval: says('*2\r\n:0\r\n$1\r\n7\r\n') })
     const client = await openRegister(context)
     const error = await failureOf(client, { f: 'cas', key: 1, value: [5, 6] })
@@ -73,7 +73,7 @@ describe("Redis' client", () => {
     await client.close()
   })
 
-  it('does not open when the server that Sentinel names is a replica, or silent', async () => {
+  it('fails to open when the primary that Sentinel reports is a replica or does not respond', async () => {
     const replica = await serve({ info: says('$12\r\nrole:slave\r\n\r\n') })
     await expect(openRegister(replica.context)).rejects.toThrow()
     await loopback.stop()
@@ -87,12 +87,12 @@ afterEach(() => loopback.stop())
 
 interface Served {
   readonly context: ServerContext
-  /** The names of the commands that came, in order. */
+  /** The names of the commands received, in order. */
   readonly commands: readonly string[]
   readonly sockets: ReadonlySet<Socket>
 }
 
-/** One server that is Sentinel and primary at once, with a behaviour of its own for some commands. */
+/** Starts one fake server that acts as both Sentinel and primary. `behaviour` overrides individual commands. */
 const serve = async (
   behaviour: Behaviour,
   options: Partial<ServerContext['options']> = {},

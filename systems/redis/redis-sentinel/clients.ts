@@ -49,7 +49,7 @@ export const registerOf = (session: Session): Client<RegisterCall> => {
   return session.client(registers)
 }
 
-/** A client of a set that uses the connections of a session. @param keys each has a part of the elements */
+/** A client of a set that uses the connections of a session. @param keys the elements are spread across these keys */
 export const setOf = (session: Session, keys: readonly string[] = ['set']): Client<SetCall> => {
   const membersOf = (key: string): Promise<readonly number[]> =>
     reply(session.reader.smembers(key), (members) => members.map(parseWhole))
@@ -88,7 +88,7 @@ export type Connection = Redis | Cluster
 
 /** A client's connections for writing and for reading. */
 export class Session {
-  /** The last signal, which has a listener already: usually all operations of a client have the same one. */
+  /** The signal that already has an abort listener. Usually all operations of a client share one signal. */
   private signal: AbortSignal | undefined
 
   constructor(
@@ -108,8 +108,8 @@ export class Session {
   }
 
   /**
-   * A client on these connections. A time-out closes them, so that no later operation gets a late answer. Plain promises
-   * make it fast: each async function around a command takes a twentieth of the time of the whole operation.
+   * Creates a client on these connections. A timeout closes them, so that a later operation cannot receive a late response.
+   * It avoids async functions for speed: each one around a command costs about 5% of the operation's time.
    */
   client<C extends Call>(perform: Perform<C>): Client<C> {
     return {
@@ -131,7 +131,7 @@ export class Session {
     signal.addEventListener('abort', () => this.close(), { once: true })
   }
 
-  /** Returns the written value when `wait` replicas have it. @throws when too few have it: the write may be lost */
+  /** Returns `value` once `wait` replicas have acknowledged the write. @throws an indefinite error if too few do */
   replicated<T>(value: T): T | Promise<T> {
     return this.wait === 0 ? value : this.acknowledged().then(() => value)
   }
@@ -151,10 +151,7 @@ export class Session {
   }
 }
 
-/**
- * Checks the connection before a command. Later errors do not tell whether the connection closed before the command was
- * sent.
- */
+/** Checks the connection before sending a command. Afterwards, an error would not show whether the command had been sent. */
 const connected = (redis: Connection): Connection => {
   if (redis.status !== 'ready') throw new DefiniteError(`not connected (${redis.status})`)
   return redis

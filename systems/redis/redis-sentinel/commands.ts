@@ -1,4 +1,4 @@
-/** Commands as lists of words, sent to the client's own server, whatever its role. */
+/** Sends space-separated commands to the client's own server, whatever its role. */
 import type { ClientContext, CommandCall, OpenClient } from '../../../harness/index.ts'
 import { openCommandsOn } from '../../shared/commands.ts'
 import { openServer } from './connection.ts'

@@ -12,8 +12,8 @@ const CONNECT_LIMIT_MS = 400
 const strict = { ...strictOptions, connectTimeout: CONNECT_LIMIT_MS }
 
 /**
- * Connects to the server that is the primary according to a Sentinel and to itself. Clients of different nodes first ask
- * different Sentinels, like applications on different machines.
+ * Connects to the primary that a Sentinel reports, and verifies its role. Clients of different nodes ask different Sentinels
+ * first, like applications on different machines.
  */
 export const openPrimary = (cluster: Cluster, node: ClusterNode): Promise<Redis> => {
   const servers = cluster.nodes.filter(({ role }) => role === 'server')
@@ -39,7 +39,7 @@ export const openServer = (
   login: Pick<RedisOptions, 'username' | 'password' | 'keyPrefix'>,
 ): Promise<Redis> => opened({ ...strict, ...node.endpoint(SERVER_PORT), ...login })
 
-/** Connects to a replica: to the own node if it is one, else to the next one. */
+/** Connects to a replica: the client's own node if it is one, otherwise the next node that is. */
 export const openReplica = async (cluster: Cluster, node: ClusterNode): Promise<Redis> => {
   const servers = cluster.nodes.filter(({ role }) => role === 'server')
   const own = servers.findIndex(({ name }) => name === node.name)

@@ -24,7 +24,7 @@ describe('a Redis error is definite', () => {
     expect((result as Error).message).toBe(error.message)
   })
 
-  it('when it is one already, and keeps what it saw', () => {
+  it('when it is already a Refused, which is returned unchanged', () => {
     const refused = new Refused([1, 2, 3])
     expect(classifyError(refused)).toBe(refused)
   })
@@ -32,14 +32,14 @@ describe('a Redis error is definite', () => {
 
 describe('a Redis error is indefinite', () => {
   it.each([
-    // ioredis says this of commands in flight too.
+    // ioredis also reports this for commands in flight.
     new Error('Connection is closed.'),
     new Error('Command timed out'),
     Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET', syscall: 'read' }),
     reply('UNBLOCKED force unblock from blocking operation, instance state changed'),
     reply('ERR something else'),
     reply('READONLYISH'),
-    // The same words from somebody else prove nothing.
+    // The same message proves nothing unless it comes from Redis.
     new Error('READONLY'),
   ])('when it may have been executed: $message', (error) => {
     expect(classifyError(error)).toBe(error)

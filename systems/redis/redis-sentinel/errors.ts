@@ -5,7 +5,7 @@
 import { ReplyError } from 'ioredis'
 import { DefiniteError, MalformedAnswer } from '../../../harness/index.ts'
 
-/** The first words of refusals (server.c, processCommand). */
+/** The error prefixes with which Redis rejects a command before executing it (server.c, processCommand). */
 const refusals: ReadonlySet<string> = new Set([
   // A replica refuses writes.
   'READONLY',

@@ -1,7 +1,7 @@
 /**
- * When Redis with Sentinel is ready, and which server is the primary. It is ready when a fail-over would work: all Sentinels
- * know each other and name the same healthy primary, and all replicas follow it. In a partition two servers may say that
- * they are the primary.
+ * Readiness and primary checks for Redis with Sentinel. It is ready when a failover would work: all Sentinels know each other
+ * and report the same healthy primary, and all replicas follow it. During a partition, two servers may both claim to be the
+ * primary.
  */
 import type { Redis } from 'ioredis'
 import type { Cluster, ClusterNode, System } from '../../../harness/index.ts'
@@ -31,7 +31,7 @@ export const primaries = (cluster: Cluster, signal: AbortSignal): Promise<readon
   )
 }
 
-/** Only of servers: Sentinels do not tell their time. */
+/** Undefined for Sentinels, which do not report their time. */
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) =>
   node.role === 'server'
     ? ask(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, readClock)
@@ -85,7 +85,7 @@ export const unready = (
   return undefined
 }
 
-/** Reads the answer to SENTINEL MASTER: names and values in turn. */
+/** Parses the reply to SENTINEL MASTER: alternating names and values. */
 export const parseSentinelView = (reply: readonly string[]): SentinelView => {
   const fields = new Map<string, string>()
   for (let i = 0; i + 1 < reply.length; i += 2) fields.set(reply[i]!, reply[i + 1]!)

@@ -1,6 +1,6 @@
 /**
- * Transactions on lists, either with MULTI and EXEC or in a script. Redis executes their commands without others in between,
- * and cannot roll back.
+ * Transactions on lists, either with MULTI and EXEC or in a script. Redis does not interleave other commands with them, and
+ * cannot roll them back.
  */
 
 import type {
@@ -36,13 +36,13 @@ export const listAppendOf = (
   })
 }
 
-/** Executes operations as one transaction. @returns the answer to each: the list for a read */
+/** Executes operations as one transaction. @returns one reply per operation; for a read, the list */
 type Execute = (
   redis: Connection,
   operations: ListAppendCall['value'],
 ) => Promise<readonly unknown[]>
 
-/** In a cluster, a transaction needs all its keys in one slot, which the text in braces determines. */
+/** In a cluster, all keys of a transaction must be in one slot. The hash tag in braces ensures that. */
 const keyOf = (list: number): string => `{lists}:${list}`
 
 const multi: Execute = async (redis, operations) => {
@@ -53,7 +53,7 @@ const multi: Execute = async (redis, operations) => {
   const results = await transaction.exec()
   if (results === null) throw new Error('EXEC answered nothing')
   return results.map(([error, result]) => {
-    // The other commands were executed.
+    // This error is indefinite, because the other commands were executed.
     if (error !== null) throw new Error(`in a MULTI: ${error.message}`)
     return result
   })

@@ -1,16 +1,14 @@
-/**
- * A log whose partitions are streams of Redis. The ID of an entry, a time in ms and a number, becomes one number as its offset.
- */
+/** A log whose partitions are Redis streams. An entry's ID (milliseconds and a sequence number) is packed into one offset. */
 
 import { type Client, DefiniteError, type LogCall, type LogPoll } from '../../../harness/index.ts'
 import { parseWhole } from '../../shared/clients.ts'
 import { type Connection, open, reply, type Session } from './clients.ts'
 import type { ServerContext } from './options.ts'
 
-/** More entries than one client adds in a millisecond. */
+/** Assumed to exceed the number of entries that a stream receives in one millisecond. */
 const IDS_PER_MS = 4096
 
-/** Entries that a poll returns at most, of each stream. */
+/** The maximum number of entries that a poll returns per stream. */
 const MOST = 100
 
 export const offsetOf = (id: string): number => {
@@ -75,7 +73,7 @@ const readCommitted = async (redis: Connection, partition: number): Promise<numb
   return offsetOf(fields[fields.indexOf('last-delivered-id') + 1]!) + 1
 }
 
-/** Reads on in all streams, and moves the positions. */
+/** Reads the next entries of every stream, and advances `positions`. */
 const poll = async (
   redis: Connection,
   positions: Map<number, number>,

@@ -76,8 +76,8 @@ const sentinelConf = (
 const runId = ({ name }: Peer): string => Buffer.from(name).toString('hex').padStart(40, '0')
 
 /**
- * Starts a program of Redis or Valkey, whichever the image has, with its last configuration, or with the given one at the first
- * start.
+ * Starts Redis or Valkey, whichever the image has. The first start uses `conf`; later starts use the configuration as the
+ * process last rewrote it.
  */
 const started = (program: string, conf: readonly string[]): NodeSpec => {
   const initial = `/etc/schism/${program}.conf`

@@ -14,7 +14,7 @@ const confOf = (name: string, values: OptionValues = options): string[] =>
   String(Object.values(system.spec(named(name), peers, values).files!)[0]).split('\n')
 
 describe("Redis' members", () => {
-  it('are servers that serve and three Sentinels that do not', () => {
+  it('are servers that serve clients, and three Sentinels that do not', () => {
     expect(system.members(5).map(({ name, role, serves }) => `${name} ${role} ${serves}`)).toEqual([
       'r1 server true',
       'r2 server true',
@@ -33,7 +33,7 @@ describe("Redis' members", () => {
     expect(confOf('r3', { ...options, appendonly: 'no' })).toContain('appendonly no')
   })
 
-  it('keep their own configuration when they have one', () => {
+  it('keep their rewritten configuration across restarts', () => {
     const { argv, dataFolder } = system.spec(named('r1'), peers, options)
     expect(argv[2]).toMatch(/^\[ -f \/data\/server\.conf \] \|\| /)
     expect(argv[2]).toMatch(
@@ -42,7 +42,7 @@ describe("Redis' members", () => {
     expect(dataFolder).toBe('/data')
   })
 
-  it('know the other Sentinels by the identities these have, and all replicas', () => {
+  it('include Sentinels that know all replicas and the IDs of the other Sentinels', () => {
     const own = confOf('s2')
     const id = (name: string): string =>
       confOf(name)
@@ -64,7 +64,7 @@ describe("Redis' members", () => {
 })
 
 describe("Redis' answers", () => {
-  it('to ROLE say what a server is', () => {
+  it('to ROLE are parsed as primary or replica', () => {
     expect(parseRole(['master', 100, [['198.18.0.11', '6379', '100']]])).toEqual({
       role: 'master',
       replicas: 1,
@@ -76,7 +76,7 @@ describe("Redis' answers", () => {
     })
   })
 
-  it('to SENTINEL MASTER are names and values in turn', () => {
+  it('to SENTINEL MASTER are parsed as alternating names and values', () => {
     const reply = ['name', 'ip', 'ip', '198.18.0.10', 'flags', 'master', 'num-slaves', '2']
     expect(parseSentinelView([...reply, 'num-other-sentinels', '1'])).toEqual({
       address: '198.18.0.10',
@@ -100,7 +100,7 @@ describe('Redis with Sentinel is ready', () => {
     said(name, { role: 'slave', primary: '198.18.0.10', link: 'connected' })
   const roles = [primary, follower('r2'), follower('r3')]
 
-  it('when everybody has the same picture', () => {
+  it('when all Sentinels and servers agree', () => {
     expect(unready(views, roles)).toBeUndefined()
   })
 
@@ -139,7 +139,7 @@ describe('Redis with Sentinel is ready', () => {
 })
 
 describe("Redis' claims", () => {
-  it('promise no acknowledged write, with or without WAIT', () => {
+  it('are best-effort, with or without WAIT', () => {
     for (const wait of ['0', '2'])
       for (const claim of Object.values(system.claims({ ...options, wait })))
         expect(claim.model).toBe('best-effort')

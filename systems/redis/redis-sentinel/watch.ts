@@ -1,6 +1,6 @@
 /**
- * Watches as keyspace notifications. Each transaction is a script that creates one key, whose name tells the revision and the
- * changes. Redis sends notifications by publish and subscribe: in order on each connection, but it sends none again.
+ * Implements watches with keyspace notifications. Each transaction is a script that creates one key, whose name encodes the
+ * revision and the changes. Notifications use pub/sub: they arrive in order on each connection, but are never redelivered.
  */
 
 import type { Client, WatchCall } from '../../../harness/index.ts'
@@ -14,7 +14,7 @@ const REVISION = 'revision'
 const WATCHED = 'watch:'
 const CHANNEL = `__keyspace@0__:${WATCHED}`
 
-/** How long the keys stay, ms. */
+/** The TTL of these keys, ms. */
 const KEEP_MS = 10_000
 
 const WRITE = `#!lua

@@ -1,8 +1,8 @@
-/** For tests of clients: a server that knows some commands of Redis. */
+/** A fake Redis server with scripted replies, for testing clients. */
 import { createServer, type Socket } from 'node:net'
 import type { Loopback } from '../../../harness/testing/loopback.ts'
 
-/** What happens when a command comes: command → its answer. */
+/** Maps a command name to its handler. */
 export type Behaviour = Readonly<Record<string, (socket: Socket) => void>>
 
 export const says =
@@ -11,7 +11,7 @@ export const says =
     socket.write(reply)
   }
 
-/** Starts a server that answers OK to all other commands. @returns its port, and the names of the commands that come, in order */
+/** Starts a server that answers OK to unscripted commands. @returns its port, and the names of the commands received, in order */
 export const listenScripted = async (
   loopback: Loopback,
   behaviour: Behaviour,

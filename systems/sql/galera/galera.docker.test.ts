@@ -1,4 +1,4 @@
-/** What is particular to Galera: transactions that meet on different nodes, and a node that is alone. */
+/** Galera-specific tests: conflicting transactions on different nodes, and an isolated node. */
 import { setTimeout } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../../harness/index.ts'
@@ -12,7 +12,7 @@ describe('Galera', () => {
   const open = async (at: number): Promise<Connection> =>
     shared.closeLater(await Connection.open(shared.cluster.nodes[at]!))
 
-  it('lets a transaction on one node write over what another node has committed since it read', async () => {
+  it('allows a lost update between transactions on different nodes', async () => {
     const [first, second, witness] = [await open(0), await open(1), await open(1)]
     await openAccounts(first, 'x', 'y')
     const isThere = (value: number) => () =>
@@ -24,7 +24,7 @@ describe('Galera', () => {
     await isThere(3)()
   })
 
-  it('lets one of two writers on different nodes commit; the refusal of the other is definite', async () => {
+  it('commits one of two conflicting writers on different nodes, and fails the other definitely', async () => {
     const [first, second] = [await open(0), await open(1)]
     const write = { name: 'write', text: "UPDATE accounts SET balance = ? WHERE id = 'x'" }
     for (const [at, connection] of [first, second].entries()) {
@@ -37,7 +37,7 @@ describe('Galera', () => {
     expect(await balance(first, 'x')).toBe(10)
   })
 
-  it('refuses, definitely, what is asked of a node that is alone', async () => {
+  it('rejects reads on an isolated node with a definite error', async () => {
     const alone = await open(2)
     await shared.cluster.network!.setGrudge({ g3: ['g1', 'g2'], g1: ['g3'], g2: ['g3'] })
     const text = 'SELECT value FROM elements'

@@ -49,7 +49,7 @@ const current: Claim = {
   says: '"No replica lag", "No lost transactions" (MariaDB, What is MariaDB Galera Cluster?)',
 }
 
-/** Only the second claim, so that the known stale reads do not hide whether a transaction was lost. */
+/** Checks only the "no lost transactions" claim, so that Galera's known stale reads do not mask a lost transaction. */
 const kept: Claim = {
   model: 'eventual',
   says: '"No lost transactions" (MariaDB, What is MariaDB Galera Cluster?)',

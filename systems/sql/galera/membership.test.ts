@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { memberList } from './membership.ts'
 
-it('lists who takes part by name, and who is to until then', () => {
+it('lists a joining node as pending, even if Galera already lists it as a member', () => {
   expect(memberList('g1=0a-1,g2=0b-2', 'g2,g4')).toEqual({
     members: ['g1'],
     pending: ['g2', 'g4'],

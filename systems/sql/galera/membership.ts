@@ -36,7 +36,7 @@ export const membership: MembershipProtocol = {
   joining: () => Promise.resolve({}),
 }
 
-/** Translates the lists of a node. */
+/** Parses `name=uuid,…` and `name,…`. A node that is still joining is pending, even if Galera already lists it. */
 export const memberList = (members: string, joiners: string): MemberList => {
   const identities = Object.fromEntries(
     members.split(',').flatMap((member) => {

@@ -1,8 +1,10 @@
 /**
- * How a node of Galera starts. One node must start the cluster, and the others join it. If all nodes were killed, it must be the
- * one with the newest transactions. Usually an administrator finds it; here each node tells the others its last transaction
- * until its server runs. A node joins if another server runs. If none runs and all nodes have answered, the one with the newest
- * data starts the cluster.
+ * How a Galera node starts. One node must bootstrap the cluster, and the others join it. After all nodes were killed, that
+ * must be the node with the newest transactions, which an administrator would normally pick by hand.
+ *
+ * Here, each node publishes its last transaction and whether its server is up, and polls the others. If any server is up, the
+ * node joins it. If all nodes answer and none is up, the node with the highest sequence number bootstraps; ties go to the
+ * first in the list. For example, with g1 at 40 and both g2 and g3 at 42, g2 bootstraps.
  */
 
 import type { NodeSpec, Peer } from '../../../harness/index.ts'
@@ -20,7 +22,7 @@ import type { GaleraOptions } from './options.ts'
 
 const START = '/etc/schism/start.sh'
 const TABLES = '/etc/schism/tables.sql'
-/** The port on which a node tells its last transaction. */
+/** The port on which a node publishes its last transaction. */
 const AGREEMENT_PORT = 4570
 
 export const spec = (node: Peer, peers: readonly Peer[], options: GaleraOptions): NodeSpec => ({
@@ -46,7 +48,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: GaleraOptions)
   ],
   files: { [START]: start, [TABLES]: `${firstStatements}${joinersTable};\n` },
   dataFolder: DATA_FOLDER,
-  // A node ends if it cannot join the others, and systemd starts it again.
+  // A node exits if it cannot join the others, and relies on systemd to restart it.
   isSupervised: true,
 })
 

@@ -37,7 +37,7 @@ export class Connection implements SqlConnection {
     limitMs = CONNECT_LIMIT_MS,
     login: Login = own,
   ): Promise<Connection> {
-    // With a socket of the driver, closing a connection would leave the promise of a running statement pending forever.
+    // Use our own socket: with the driver's, closing the connection would leave a running statement's promise pending forever.
     const socket = connect({ ...node.endpoint(SERVER_PORT), noDelay: true })
     try {
       const connection = await mysql.createConnection({

@@ -28,7 +28,7 @@ itTellsOutcomes({
     said(1317, '70100'),
     said(1927, '70100'),
     said(1105),
-    // The same number from somebody else proves nothing.
+    // The same number proves nothing unless it comes from the server.
     Object.assign(new Error('somebody else'), { errno: 1213 }),
   ],
   code: 1213,

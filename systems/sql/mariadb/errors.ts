@@ -1,6 +1,6 @@
 /**
- * The errors of MariaDB that prove that a single statement or a COMMIT changed nothing and never will. They count only if the
- * server answered them.
+ * The MariaDB errors that prove that a single statement or a COMMIT changed nothing and never will. An error number counts
+ * only if it came from the server.
  */
 import { DefiniteError } from '../../../harness/index.ts'
 
@@ -13,11 +13,11 @@ import { DefiniteError } from '../../../harness/index.ts'
 const rolledBack: ReadonlySet<number> = new Set([
   // Deadlock; with Galera also a conflict with a transaction of another node.
   1213,
-  // Time-out of a lock.
+  // Lock wait timeout.
   1205,
   // The row has changed since it was read (innodb_snapshot_isolation).
   1020,
-  // The node of Galera is not ready.
+  // The Galera node is not ready.
   1047,
   // The server, or the transaction, is read-only.
   1290, 1792, 1836,

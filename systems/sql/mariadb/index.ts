@@ -12,7 +12,7 @@ import { transactionClaim } from './isolation.ts'
 import { image, members, spec, version, versions } from './nodes.ts'
 import { serverOptions } from './options.ts'
 
-/** Clients write to the first server. Transactions that only read may go to a replica, if possible on the own node. */
+/** Clients write to the first server. Read-only transactions may go to a replica, preferably the client's own node. */
 const clients = clientsOf(
   () => dialect,
   async ({ cluster, node, options }) => {

@@ -1,4 +1,4 @@
-/** What is particular to MariaDB: its settings, what its snapshots let through, its replicas. */
+/** MariaDB-specific tests: settings, the anomalies that each isolation level allows, and replicas. */
 import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../../harness/index.ts'
 import { sharedCluster } from '../../../harness/testing/cluster.ts'
@@ -20,7 +20,7 @@ describe('MariaDB with a replica', () => {
     return connection
   }
 
-  it('has the settings that were asked for', async () => {
+  it('runs with the requested settings', async () => {
     const connection = await open(0)
     const text =
       'SELECT @@version, @@tx_isolation, @@innodb_snapshot_isolation, @@innodb_flush_log_at_trx_commit'
@@ -33,13 +33,13 @@ describe('MariaDB with a replica', () => {
     ])
   })
 
-  it('lets one of two transactions write over what the other wrote since both read it', async () => {
+  it('allows a lost update at repeatable read', async () => {
     const [first, second] = [await open(0), await open(0)]
     await openAccounts(first, 'x', 'y')
     expect(await lostUpdate(first, second)).toBe('both')
   })
 
-  it('refuses that where snapshots are isolated, definitely, and lets write skew through', async () => {
+  it('prevents a lost update with innodb_snapshot_isolation, but allows write skew', async () => {
     const isolated = () => open(0, 'SET SESSION innodb_snapshot_isolation = ON')
     const refusal = await lostUpdate(await isolated(), await isolated())
     expect(refusal).toBeInstanceOf(DefiniteError)
@@ -47,7 +47,7 @@ describe('MariaDB with a replica', () => {
     expect(await writeSkew(await isolated(), await isolated())).toBe('both')
   })
 
-  it('lets nobody write at serializable what another one has read: the wait ends, definitely', async () => {
+  it('fails a write definitely at serializable if another open transaction has read the row', async () => {
     const serializable = 'SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE'
     const first = await open(0, serializable, 'SET SESSION innodb_lock_wait_timeout = 0')
     const refusal = await lostUpdate(first, await open(0, serializable)).catch(
@@ -56,7 +56,7 @@ describe('MariaDB with a replica', () => {
     expect(first.classifyError(refusal)).toBeInstanceOf(DefiniteError)
   })
 
-  it('has on its replica, a moment later, what its primary has, and the replica takes no writes', async () => {
+  it('replicates a write eventually, and rejects writes on the replica', async () => {
     const { cluster, options } = shared
     const writer = await system.clients.set!({ cluster, node: cluster.nodes[0]!, options })
     await writer.invoke({ f: 'add', value: 5 }, never)

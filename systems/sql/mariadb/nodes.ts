@@ -12,7 +12,7 @@ import type { ServerOptions } from './options.ts'
 export const version = '10.11'
 export const galeraVersion = '26.4.23'
 
-// Nodes of Galera need the last three to copy their state and to agree on who starts the cluster.
+// Galera needs the last three for state transfer and to choose the node that bootstraps the cluster.
 const packages = ['mariadb-server', 'galera-4', 'rsync', 'socat', 'iproute2']
 
 export const image: Image = { packages }

@@ -15,7 +15,7 @@ const PATRONI = '/etc/schism/patroni.json'
 const TABLES = '/etc/schism/tables.sql'
 const REST = 8008
 
-/** Patroni's version. Names of other versions also contain that of PostgreSQL. */
+/** Patroni's version. The names of the other versions also include PostgreSQL's version. */
 export const version = '3.0.2'
 
 const packages = ['patroni', 'python3-etcd', 'etcd-server']
@@ -69,7 +69,7 @@ $as_postgres etcd "$@" &
 exec $as_postgres patroni ${PATRONI}
 `
 
-/** Patroni's times, s. Its documentation requires loop_wait + 2 · retry_timeout ≤ ttl. */
+/** Patroni's timeouts, in seconds. Its documentation requires loop_wait + 2 · retry_timeout ≤ ttl. */
 const patience = (lease: number) => ({
   ttl: lease,
   loop_wait: 1,

@@ -1,4 +1,4 @@
-/** What is particular to a replicated PostgreSQL: commits that wait for a standby, and are cancelled while they do. */
+/** Tests synchronous replication in PostgreSQL: commits that are cancelled while they wait for a standby. */
 import { describe, expect, it } from 'vitest'
 import {
   type Client,
@@ -18,7 +18,7 @@ describe('a primary of PostgreSQL that is cut off from its standbys', () => {
     name: 'postgres-replicated',
     system,
     nodes: 3,
-    // The primary is cut off for longer on a busy machine than a short lease lasts.
+    // Use a long lease: on a busy machine, a short one would expire while the primary is isolated.
     options: { replication: 'synchronous', 'cancel-after-ms': CANCEL_MS, 'lease-s': 30 },
   })
   const open = async (name: string, options: OptionValues = {}): Promise<Client<SetCall>> => {
@@ -29,10 +29,10 @@ describe('a primary of PostgreSQL that is cut off from its standbys', () => {
     )
   }
 
-  it('commits what it cannot replicate when the wait is cancelled, and warns; others see it', async () => {
+  it('commits locally with a warning when the wait is cancelled, and shows the write to other clients', async () => {
     const { cluster } = shared
     let primary: string | undefined
-    // A server that is slow to say that it leads is asked again.
+    // Retry, because a slow server may not report itself as the primary in time.
     const ask = async () => {
       primary = (await cluster.primaries())[0]
       return primary
@@ -40,7 +40,7 @@ describe('a primary of PostgreSQL that is cut off from its standbys', () => {
     await expect.poll(ask, { timeout: 30_000 }).toBeDefined()
     const heeding = await open(primary!)
     const ignoring = await open(primary!, { warnings: 'ignored' })
-    // On a busy machine, even a standby that is connected may take longer than the others wait.
+    // This client never cancels: on a busy machine, even a connected standby may take longer than `CANCEL_MS`.
     const patient = await open(primary!, { 'cancel-after-ms': 0 })
     expect(await patient.invoke({ f: 'add', value: 1 }, never)).toBe(1)
 
@@ -59,7 +59,7 @@ describe('a primary of PostgreSQL that is cut off from its standbys', () => {
     )
   })
 
-  it('commits at once for those clients alone that do not wait for a standby', async () => {
+  it('commits without a warning only for clients that do not wait for a standby', async () => {
     const add = async (name: string, value: number): Promise<unknown> =>
       (await open(name, { waits: 'some' })).invoke({ f: 'add', value }, never)
     expect(await add('p2', 4)).toBe(4)

@@ -34,7 +34,7 @@ export const clients = clientsOf<typeof patroniOptions>(
         ...habits,
         isolation: isolation === 'serializable' ? 'repeatable read' : isolation,
       }
-      // Only the own node: another one would make the results depend on which servers were slow when the client connected.
+      // With `own`, never fall back to another node: results would depend on which servers were slow when the client connected.
       const reads =
         options.reads === 'own'
           ? await Connection.open(node, weaker)

@@ -6,7 +6,7 @@ import { Connection } from './connection.ts'
 const loopback = new Loopback()
 afterAll(() => loopback.stop())
 
-test('an answer on which the parser throws breaks only the connection', async () => {
+test('a response that makes the parser throw breaks only the connection', async () => {
   const unknownAuthentication = Buffer.from('520000000800000063', 'hex')
   const port = await loopback.listen(
     createServer((socket) => socket.once('data', () => socket.write(unknownAuthentication))),

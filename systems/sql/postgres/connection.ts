@@ -34,7 +34,7 @@ const cancel = (client: Client, endpoint: Endpoint): void => {
     .end(request)
 }
 
-/** The driver parses answers in its handler of `data`, and throws there on garbage. That must only break the connection. */
+/** The driver throws from its `data` handler on a malformed response. Catch that, so that it breaks only the connection. */
 class GuardedSocket extends Socket {
   override emit(event: string | symbol, ...values: unknown[]): boolean {
     if (event !== 'data') return super.emit(event as string, ...values)
@@ -59,7 +59,7 @@ export interface Habits {
   readonly warnings?: 'heeded' | 'ignored'
   /** The only schema in which tables are searched and created. */
   readonly schema?: string | undefined
-  /** The superuser if absent. */
+  /** Defaults to the superuser. */
   readonly login?: { readonly user: string; readonly password?: string; readonly database: string }
 }
 
@@ -161,7 +161,7 @@ export class Connection implements SqlConnection {
  */
 const UNREPLICATED = 'might not have been replicated'
 
-/** PostgreSQL numbers the values of a statement: $1, $2, … */
+/** Replaces `?` with PostgreSQL's numbered placeholders: $1, $2, … */
 const numbered = (text: string): string => {
   let number = 0
   return text.replaceAll('?', () => `$${++number}`)

@@ -15,7 +15,7 @@ export const dialect: Dialect = {
   clock: { name: 'clock', text: 'SELECT (extract(epoch FROM clock_timestamp()) * 1000)::float8' },
 }
 
-/** Writes by MERGE. The INSERT comes first, because it tells the types of the values. */
+/** Writes with MERGE. The INSERT clause comes first, because PostgreSQL infers the parameter types from it. */
 const merging: Dialect = {
   ...dialect,
   upsert: (table, column, change = (_, value) => value) =>

@@ -37,7 +37,7 @@ itTellsOutcomes({
     said('PANIC', '53100'),
     said('PANIC', '58030'),
     said('FATAL', '40001'),
-    // The same code from somebody else proves nothing.
+    // The same code proves nothing unless it comes from the server.
     Object.assign(new Error('40001'), { severity: 'ERROR', code: '40001' }),
   ],
   code: '40001',

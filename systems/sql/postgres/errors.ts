@@ -36,11 +36,11 @@ const rolledBack: ReadonlySet<string> = new Set([
   '55',
   // Query cancelled.
   '57014',
-  // System error, for example of the disk. (An error of the log is a PANIC.)
+  // System error, such as a disk error. (An error in the write-ahead log is a PANIC.)
   '58',
   // Configuration file error.
   'F0',
-  // A damaged page of a table, of an index.
+  // Corrupt table data, or a corrupt index.
   'XX001',
   'XX002',
 ])

@@ -1,6 +1,6 @@
 /**
- * One PostgreSQL server, by default 15 from Debian; `nodes.ts` has the settings that differ from the defaults. Tests check its durability,
- * whether commits survive faults of the process, the machine and the disk, and its isolation levels.
+ * A single PostgreSQL server, by default 15 from Debian; `nodes.ts` has the settings that differ from the defaults. Tests
+ * check its isolation levels, and whether commits survive process, machine and disk faults.
  */
 import { type Claim, defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'

@@ -27,7 +27,7 @@ const levels: Readonly<Record<string, Claim>> = {
   },
 }
 
-/** The chosen level, in PostgreSQL's words. */
+/** The chosen level, as SQL spells it. */
 export const levelOf = ({ isolation: level = isolation.default }: OptionValues): string =>
   String(level).replace('-', ' ')
 

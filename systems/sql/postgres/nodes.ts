@@ -9,7 +9,7 @@ import { tables } from '../dialect.ts'
 
 export const version = '15'
 
-/** Also has what the replicated system needs, so that only one image is built. */
+/** Includes the packages of the replicated system, so that only one image is built. */
 export const image: Image = {
   packages: [`postgresql-${version}`, 'patroni', 'python3-etcd', 'etcd-server'],
 }
@@ -93,9 +93,7 @@ export const spec = (
 const settings = (values: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(values).flatMap(([name, value]) => ['-c', `${name}=${value}`])
 
-/**
- * PostgreSQL refuses to run as root. `sync` flushes the data before the move, and the move itself.
- */
+/** PostgreSQL refuses to run as root. The first `sync` flushes the data, and the second flushes the rename. */
 const start = `set -e
 programs=$(dirname "$(ls /opt/conda/bin/initdb /opt/package/native/bin/initdb /usr/lib/postgresql/*/bin/initdb 2>/dev/null | head -n 1)")
 # Only Debian's packages create the user.

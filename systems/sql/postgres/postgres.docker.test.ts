@@ -1,4 +1,4 @@
-/** What is particular to PostgreSQL: its settings, its compare-and-set under contention, its restarts. */
+/** PostgreSQL-specific tests: settings, isolation levels, compare-and-set under contention, and restarts. */
 import { describe, expect, it } from 'vitest'
 import { type Client, DefiniteError, Refused, type RegisterCall } from '../../../harness/index.ts'
 import { sharedCluster } from '../../../harness/testing/cluster.ts'
@@ -19,7 +19,7 @@ describe('a PostgreSQL server', () => {
     return clients.register({ cluster, node: cluster.nodes[0]!, options })
   }
 
-  it('has the settings that were asked for', async () => {
+  it('runs with the requested settings', async () => {
     const connection = await Connection.open(shared.cluster.nodes[0]!)
     const shown = async (name: string): Promise<unknown> =>
       (await connection.run({ name, text: `SHOW ${name}` }))[0]![0]
@@ -30,7 +30,7 @@ describe('a PostgreSQL server', () => {
     connection.close()
   })
 
-  it('lets through at each isolation level what the level allows, and refuses the rest definitely', async () => {
+  it('prevents lost updates only from repeatable read up, and write skew only at serializable', async () => {
     const open = (isolation: string) => Connection.open(shared.cluster.nodes[0]!, { isolation })
     const outcome = async (schedule: typeof lostUpdate, isolation: string): Promise<unknown> => {
       const [first, second] = [await open(isolation), await open(isolation)]
@@ -43,7 +43,7 @@ describe('a PostgreSQL server', () => {
     expect(await outcome(writeSkew, 'serializable')).toBeInstanceOf(DefiniteError)
   })
 
-  it('lets one of many compare-and-sets win, and tells each of the others what it saw', async () => {
+  it('lets exactly one concurrent compare-and-set win, and reports the winning value to the others', async () => {
     const clients = await Promise.all(Array.from({ length: 8 }, open))
     await clients[0]!.invoke({ f: 'write', key: 'contended', value: 0 }, never)
     for (let round = 0; round < 50; round++) {
@@ -67,7 +67,7 @@ describe('a PostgreSQL server', () => {
     await Promise.all(clients.map((client) => client.close()))
   })
 
-  it('ends by itself when it is asked to, whoever is connected', async () => {
+  it('shuts down gracefully while a client is connected', async () => {
     const client = await open()
     const [ending] = await shared.cluster.processes!.terminate(['p1'], 10_000)
     expect(ending).toMatchObject({ by: 'itself' })
@@ -76,7 +76,7 @@ describe('a PostgreSQL server', () => {
     await shared.cluster.awaitReady(60_000, never)
   })
 
-  it('starts again beside the lock file and the half-made data folder of a kill', async () => {
+  it('restarts after a kill despite a stale lock file and a half-created data folder', async () => {
     const before = await open()
     await before.invoke({ f: 'write', key: 'kept', value: 7 }, never)
     await shared.cluster.exec('p1', ['sh', '-c', 'test -s /data/postgres/postmaster.pid'])
@@ -91,5 +91,5 @@ describe('a PostgreSQL server', () => {
   })
 })
 
-/** What a client writes in a round: nobody else ever writes it. */
+/** A value that is unique to one client and one round. */
 const winner = (round: number, client: number): number => 1_000_000 + round * 100 + client

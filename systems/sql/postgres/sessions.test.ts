@@ -1,4 +1,4 @@
-/** The client against servers that answer, hang up or hang, on loopback: what it then claims. */
+/** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 
 import { createServer, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -10,7 +10,7 @@ import { clients } from './index.ts'
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
 
 describe("PostgreSQL's client", () => {
-  it('claims nothing about a statement whose connection broke, and does not repeat it', async () => {
+  it('reports a statement as indefinite when the connection breaks, and does not retry it', async () => {
     const { context, statements } = await serve((socket) => socket.destroy())
     const client = await clients.register(context)
     expect(await failureOf(client, write)).not.toBeInstanceOf(DefiniteError)
@@ -20,7 +20,7 @@ describe("PostgreSQL's client", () => {
     await client.close()
   })
 
-  it('claims nothing about a statement that was aborted on its way', async () => {
+  it('reports a statement that is aborted in flight as indefinite', async () => {
     const { context, statements } = await serve(() => {})
     const client = await clients.register(context)
     const abort = new AbortController()
@@ -30,7 +30,7 @@ describe("PostgreSQL's client", () => {
     await client.close()
   })
 
-  it('sends nothing when it is aborted already', async () => {
+  it('sends nothing if the signal is already aborted', async () => {
     const { context, statements } = await serve(() => {})
     const client = await clients.register(context)
     expect(await failureOf(client, write, AbortSignal.abort())).toBeInstanceOf(DefiniteError)
@@ -38,7 +38,7 @@ describe("PostgreSQL's client", () => {
     await client.close()
   })
 
-  it('takes a refusal as definite', async () => {
+  it('reports a rejected statement as a definite failure', async () => {
     const refusal = ['SERROR', 'VERROR', 'C53100', 'MNo space left on device', '']
     const { context } = await serve((socket) =>
       socket.write(Buffer.concat([message('E', `${refusal.join('\0')}\0`), idle])),
@@ -50,7 +50,7 @@ describe("PostgreSQL's client", () => {
     await client.close()
   })
 
-  it('claims nothing about a commit that may not have been replicated', async () => {
+  it('reports a commit that may not have been replicated as indefinite', async () => {
     const warning = ['SWARNING', 'VWARNING', 'C01000', 'Mcanceling wait', `D${UNREPLICATED}`, '']
     const done = Buffer.concat([
       message('1', ''),
@@ -71,7 +71,7 @@ describe("PostgreSQL's client", () => {
     careless.close()
   })
 
-  it('takes a COMMIT that is answered by a rollback as what it is', async () => {
+  it('reports a definite failure when the server answers COMMIT with ROLLBACK', async () => {
     const { context } = await serve((socket) =>
       socket.write(Buffer.concat([message('C', 'ROLLBACK\0'), idle])),
     )
@@ -80,7 +80,7 @@ describe("PostgreSQL's client", () => {
     connection.close()
   })
 
-  it('does not open, nor wait for long, where the server hangs or nobody listens', async () => {
+  it('fails to open when the server hangs or the connection is refused', async () => {
     const { context } = await serve(() => {}, 'silent')
     await expect(clients.register(context)).rejects.toThrow('timeout expired')
     await loopback.stop()
@@ -105,7 +105,7 @@ const message = (type: string, body: string): Buffer => {
 const authenticated = message('R', '\0\0\0\0')
 const idle = message('Z', 'I')
 
-/** A server that lets everybody in, or nobody, and does one thing with every statement. */
+/** Starts a fake server that calls `behaviour` for every statement. A `silent` server never completes the handshake. */
 const serve = async (
   behaviour: (socket: Socket) => void,
   greeting: 'welcome' | 'silent' = 'welcome',

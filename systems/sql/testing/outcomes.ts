@@ -1,4 +1,4 @@
-/** For tests only: which errors prove that a statement changed nothing, and which may come after a commit. */
+/** Shared tests of a database's `classifyError`: which errors are definite, and which may follow a commit. */
 import { describe, expect, it } from 'vitest'
 import { DefiniteError, Refused } from '../../../harness/index.ts'
 
@@ -7,7 +7,7 @@ interface Table {
   readonly classifyError: (error: unknown) => unknown
   readonly definite: readonly Error[]
   readonly indefinite: readonly Error[]
-  /** What stands in the table, by itself. */
+  /** The code of a definite error. Thrown as a bare value, it must stay indefinite. */
   readonly code: string | number
 }
 
@@ -25,7 +25,7 @@ export const itTellsOutcomes = ({
       expect((result as Error).message).toContain(error.message)
     })
 
-    it('when it is one already, and keeps what it saw', () => {
+    it('when it is already a Refused, which is returned unchanged', () => {
       const refused = new Refused([1, 2, 3])
       expect(classifyError(refused)).toBe(refused)
     })
@@ -36,7 +36,7 @@ export const itTellsOutcomes = ({
       expect(classifyError(error)).toBe(error)
     })
 
-    it('when it is no error at all', () => {
+    it('when the thrown value is not an Error', () => {
       expect(classifyError(code)).toBe(code)
     })
   })

@@ -1,10 +1,10 @@
-/** For tests only: schedules of two transactions that a database lets through or not, by the names of the literature. */
+/** Test helpers: two-transaction schedules that produce classic anomalies, unless the database aborts one transaction. */
 import type { Connection } from '../connection.ts'
 
 const read = { name: 'balance', text: 'SELECT balance FROM accounts WHERE id = ?' }
 const write = { name: 'set-balance', text: 'UPDATE accounts SET balance = ? WHERE id = ?' }
 
-/** Accounts with balances of 1, and no others. */
+/** Replaces all accounts with the given ones, each with a balance of 1. */
 export const openAccounts = async (
   connection: Connection,
   ...accounts: readonly string[]
@@ -26,8 +26,9 @@ export const balance = async (
 }
 
 /**
- * P4, lost update: both read x, the first writes it and commits, then the second does. `meanwhile` is waited for before the
- * second writes. @returns 'both', or what the second one's failure proves
+ * P4, lost update: both transactions read x, the first writes it and commits, then the second does the same.
+ * @param meanwhile awaited before the second transaction writes
+ * @returns 'both' if both commit, otherwise the second transaction's classified error
  */
 export const lostUpdate = (
   first: Connection,
