@@ -33,12 +33,15 @@ export const onQueue =
  */
 const HELD_LIMIT_MS = 45_000
 
-/** When a dequeue first found only unacknowledged messages. Reset whenever a client receives a message. */
+/** When a dequeue first found only unacknowledged messages. Reset when a client receives a message or the queue is empty. */
 const heldSince = new WeakMap<Cluster, number>()
 
 /** Returns null if the queue is empty. @throws if clients may still have messages */
 const confirmEmpty = (cluster: Cluster, count: number): null => {
-  if (count === 0) return null
+  if (count === 0) {
+    heldSince.delete(cluster)
+    return null
+  }
   const since = heldSince.get(cluster) ?? monotonicMs()
   heldSince.set(cluster, since)
   if (monotonicMs() - since > HELD_LIMIT_MS) return null
