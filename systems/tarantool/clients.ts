@@ -24,7 +24,12 @@ const open = async <C extends Call>(
 ): Promise<Client<C>> => {
   const limits = { limitMs: OPEN_LIMIT_MS }
   const primary = await Connection.open(cluster.nodes[0]!, limits)
-  const reader = options.reads === 'own' ? await Connection.open(node, limits) : primary
+  const openReader = () =>
+    Connection.open(node, limits).catch((error: unknown) => {
+      primary.close()
+      throw error
+    })
+  const reader = options.reads === 'own' ? await openReader() : primary
   const close = (): void => {
     for (const connection of [primary, reader]) connection.close()
   }
