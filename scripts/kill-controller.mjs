@@ -56,7 +56,8 @@ const once = async (nth) => {
   await ended
   const run = readdirSync(store).find((name) => name !== 'latest' && !before.has(name))
   const cleaned = call('clean')
-  if (cleaned.status !== 0) return `clean exited with ${cleaned.status}: ${cleaned.stderr}`
+  if (cleaned.status !== 0)
+    throw new Error(`clean exited with ${cleaned.status}: ${cleaned.stderr}`)
   if (run === undefined) return `killed after ${after} ms, before the run began`
   const rest = left(run)
   if (rest.length > 0) throw new Error(`${run}: left behind: ${rest.join(', ')}`)
