@@ -95,7 +95,7 @@ test('the errors are counted, the most frequent first, as one printable line eac
 test('an unknown run gets advice, and a violation gets its consistency levels', () => {
   const unknown = concludeWith('out-of-time', 'out of time on key 7')
   expect(report(register, unknown)).toMatch(/\nnext {7}Give the checkers more time/)
-  expect(report(register)).not.toMatch(/\n(next|stands) /)
+  expect(report(register)).not.toMatch(/\n(next|level) /)
   const placement = { strongest: 'sequential', weakestBroken: 'linearizable', anomalies: [] }
   expect(report(set, { placement })).toMatch(/\nlevel {6}keeps sequential; breaks linearizable/)
 })
