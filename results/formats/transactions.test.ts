@@ -6,8 +6,10 @@ import { readHistoryFrom } from './read.ts'
 
 /** Elle's `paper-example.edn`: what TiDB did when it retried a transaction. It says neither `:f` nor `:process`. */
 const paper = `
-{:index 0 :type :invoke  :value [[:append 253 1] [:append 253 3] [:append 253 4] [:append 255 2] [:append 255 3] [:append 255 4] [:append 255 5] [:append 256 1] [:append 256 2]]}
-{:index 1 :type :ok      :value [[:append 253 1] [:append 253 3] [:append 253 4] [:append 255 2] [:append 255 3] [:append 255 4] [:append 255 5] [:append 256 1] [:append 256 2]]}
+{:index 0 :type :invoke  :value [[:append 253 1] [:append 253 3] [:append 253 4] [:append 255 2] \
+[:append 255 3] [:append 255 4] [:append 255 5] [:append 256 1] [:append 256 2]]}
+{:index 1 :type :ok      :value [[:append 253 1] [:append 253 3] [:append 253 4] [:append 255 2] \
+[:append 255 3] [:append 255 4] [:append 255 5] [:append 256 1] [:append 256 2]]}
 {:index 2 :type :invoke, :value [[:append 255 8] [:r 253 nil]]}
 {:index 3 :type :ok,     :value [[:append 255 8] [:r 253 [1 3 4]]]}
 {:index 4 :type :invoke, :value [[:append 256 4] [:r 255 nil] [:r 256 nil] [:r 253 nil]]}

@@ -91,7 +91,8 @@ class FindingText {
         return `${this.did(to)} from ${this.name(from)}, which ${this.act(from)}`
       default:
         return (
-          `${this.value(from)} came before ${this.value(to)}${placeOfKey(this.sessions.registers, this.sessions.transactions.key[to]!)}, for ` +
+          `${this.value(from)} came before ${this.value(to)}` +
+          `${placeOfKey(this.sessions.registers, this.sessions.transactions.key[to]!)}, for ` +
           `${this.did(step.read)} when ${this.value(from)} was already visible to it`
         )
     }
