@@ -1,4 +1,4 @@
-/** What docs/reference-systems.md says about ZooKeeper, GFS and the systems after them. Their seeded bugs are in corpus/findings/. */
+/** Checks what docs/reference-systems.md claims about ZooKeeper, GFS and later systems. corpus/findings/ covers their seeded bugs. */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { fileContentsWith } from '../../checkers/data-types/file-contents.ts'
@@ -34,7 +34,7 @@ const play = (
     schedule: { episodes },
   })
 
-test('a release wakes the whole herd, or only the next client in the queue', async () => {
+test('a lock release wakes many waiters with the herd recipe, but about one with the queue recipe', async () => {
   const count = async (recipe: string) =>
     (await play('zookeeper-like', 'lock', { recipe, locks: '1', 'hold-ms': '80' })).verdicts.stats!
       .stats!.notificationsPerRelease
@@ -42,7 +42,7 @@ test('a release wakes the whole herd, or only the next client in the queue', asy
   expect(await count('queue')).toBeLessThan(1.2)
 })
 
-test('retried appends leave duplicates in GFS, which are no violation, and none in the strict variant', async () => {
+test('retried appends leave permitted duplicates in the paper’s GFS, and none in the strict variant', async () => {
   const exactlyOnce = fileContentsWith({ appends: 'exactly-once', staleMs: 500 })
   const stall = { at: 0.3, for: 1, fault: 'disk-stall', plan: { targets: ['n2'] } }
   for (const [variant, anomalies] of Object.entries({ paper: ['duplicated'], strict: [] })) {

@@ -7,7 +7,7 @@ import { Segment } from './segment.ts'
 import { execute } from './statements.ts'
 import { type LogRecord, lastValid, reachedByQuorum } from './volume.ts'
 
-/** Long enough for a few faults, s. */
+/** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = targetsOf('aurora', TIME_LIMIT_S)
@@ -32,7 +32,7 @@ describe('aurora', () => {
 describe('a segment', () => {
   const disk = (): Storage => new SimDisk().storage((then) => then())
 
-  /** Records by LSN, each after the one before. */
+  /** Builds a gapless chain of records with the given LSNs. Even LSNs end a mini-transaction. */
   const records = (...lsns: number[]): LogRecord[] =>
     lsns.map((lsn, place) => ({
       lsn,
@@ -41,7 +41,7 @@ describe('a segment', () => {
       ends: lsn % 2 === 0,
     }))
 
-  test('is complete up to the first gap, and further when the gap is filled', () => {
+  test('is complete up to the first gap, and advances when the gap is filled', () => {
     const segment = new Segment(disk(), [])
     const [one, two, three] = records(1, 2, 3)
     segment.add([three!, one!])
@@ -58,7 +58,7 @@ describe('a segment', () => {
     expect(segment.page('page', 4)).toBeUndefined()
   })
 
-  test('drops what a recovery has annulled, also from its disk', () => {
+  test('ignores records that a recovery annulled, even after a restart', () => {
     const storage = disk()
     const segment = new Segment(storage, [])
     segment.add(records(1, 2, 3))
@@ -70,7 +70,7 @@ describe('a segment', () => {
   })
 })
 
-test('the last valid LSN before an annulled one is where the recovery began', () => {
+test('lastValid maps an annulled LSN to the last LSN before the annulled ranges', () => {
   const truncations = [
     { after: 5, upTo: 10 },
     { after: 10, upTo: 20 },

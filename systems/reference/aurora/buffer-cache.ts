@@ -8,9 +8,9 @@ import { evaluate } from '../shared/store.ts'
 import { randomStart } from '../shared/world.ts'
 import { type LogRecord, zoneOf } from './volume.ts'
 
-/** How long a node may take before the next one is asked, ms. */
+/** Timeout before the fetch moves on to the next storage node, ms. */
 const TIMEOUT_MS = 60
-/** How often each node is asked before the reader gets no answer. */
+/** Attempts per storage node. After that the fetch is dropped and the reader gets no answer. */
 const ATTEMPTS = 3
 
 interface Fetch {
@@ -37,7 +37,7 @@ export class BufferCache {
     this.lastFetch = randomStart(world)
   }
 
-  /** A page in the cache; null when nothing was ever written to it. */
+  /** Returns a cached page, or null if the page is not cached or was never written. */
   get(page: string): Json {
     return this.pages.get(page) ?? null
   }
@@ -48,22 +48,22 @@ export class BufferCache {
     if (this.pages.has(key)) this.pages.set(key, evaluate(redo, this.get(key)).after!)
   }
 
-  /** Drops all pages, also those that are being fetched. */
+  /** Empties the cache. Fetches in flight still answer their readers, but their pages are not cached. */
   clear(): void {
     this.clears++
     this.pages.clear()
     this.changedAt.clear()
   }
 
-  /** Ends all fetches without an answer. */
+  /** Cancels all fetches without calling back. */
   close(): void {
     for (const { cancelTimeout } of this.fetches.values()) cancelTimeout()
     this.fetches.clear()
   }
 
   /**
-   * Calls back with pages as of `readPoint`, up to which all records were applied; never when storage does not answer.
-   * Missing pages are fetched as of `fetchAt`; undefined: the latest ones.
+   * Calls back with the pages as of `readPoint`; all records up to it must have been applied. Never calls back if storage
+   * does not answer. Missing pages are fetched as of `fetchAt`, or in their latest version if it is undefined.
    */
   read(
     names: readonly string[],
@@ -89,7 +89,7 @@ export class BufferCache {
     for (const page of cached) add(page, this.get(page))
   }
 
-  /** A storage node has sent a page, or lacks a part of the log (`behind`). */
+  /** Handles a storage node's reply: the page, or `behind` if the node lacks part of the log. */
   receive({ type, fetch: id, value }: Body): void {
     const fetch = this.fetches.get(id as number)
     if (fetch === undefined) return

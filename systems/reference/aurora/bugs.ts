@@ -1,4 +1,4 @@
-/** Mistakes that people make when they build a database on a quorum of storage nodes. */
+/** Seeded bugs: mistakes that people make when they build a database on a quorum of storage nodes. */
 export const bugs = {
   AU1: 'the write quorum is three of six, like the read quorum, so the two need not overlap',
   AU2: 'recovery keeps part of a mini-transaction, and does not truncate later records',

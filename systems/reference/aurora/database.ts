@@ -1,8 +1,16 @@
 /**
- * A database instance: a read replica that tries to become the writer when it has not heard from one for a while.
- * Aurora's control plane chooses the next writer; here a write quorum of storage nodes does, by promising itself to
- * one epoch. The new writer recovers the last complete mini-transaction that any node of this quorum has without a
- * gap, and annuls all later LSNs (SIGMOD 2017, section 4.3; SIGMOD 2018, section 2.4).
+ * A database instance. It runs as a read replica, and tries to become the writer when it has not heard from one for a
+ * while. In Aurora the control plane chooses the next writer; here a candidate needs a write quorum of storage nodes to
+ * promise to accept no earlier epoch.
+ *
+ * Recovery finds the last complete mini-transaction that any node of that quorum has without a gap, and annuls all later
+ * LSNs that an earlier writer could have allocated. Write quorums overlap, so no acknowledged write is annulled.
+ *
+ * Example: the four nodes of the quorum report 7, 9, 9 and 12. The new writer keeps the log up to 12, annuls the LSNs
+ * above it up to the allocation limit, and continues after that range.
+ *
+ * Cost: two round trips to a write quorum (fence, then open), with no redo replay. Source: SIGMOD 2017, section 4.3;
+ * SIGMOD 2018, section 2.4.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { QuorumCalls } from '../shared/quorum-calls.ts'
@@ -25,7 +33,7 @@ import {
 import { Writer } from './writer.ts'
 
 const HEARTBEAT_MS = 50
-/** Ticks without a writer before a database starts a recovery: at least, and up to this many more. */
+/** Election timeout in ticks: `least`, plus a random number below `more`. */
 const TIMEOUT_TICKS = { least: 3, more: 4 }
 /** A candidate without a quorum gives up after this time, ms. */
 const CANDIDACY_MS = 250
@@ -34,12 +42,12 @@ export class Database implements Program {
   private readonly calls: QuorumCalls
   private readonly replica: Replica
   private writer: Writer | undefined
-  /** The highest epoch that it has heard of. */
+  /** The highest epoch seen so far. */
   private epoch = 0
-  /** Ticks since it has heard from a writer. */
+  /** Ticks since the last message from a writer. */
   private silentTicks = 0
   private timeoutTicks: number
-  /** Names this run of the database in promises. */
+  /** Identifies this process in the storage nodes' promises. It changes with every restart. */
   private readonly owner: string
   private readonly writeQuorum: number
   private readonly has = (bug: Bug): boolean => this.options.bug === bug
@@ -98,7 +106,7 @@ export class Database implements Program {
     this.world.after(HEARTBEAT_MS, () => this.tick())
   }
 
-  /** A storage node has promised itself to this epoch. */
+  /** Records an epoch seen in a message. A writer of an earlier epoch steps down. */
   private noteEpoch(epoch: number): void {
     this.epoch = Math.max(this.epoch, epoch)
     if (this.writer !== undefined && this.writer.epoch < epoch) this.stepDown()

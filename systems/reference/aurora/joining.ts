@@ -1,7 +1,7 @@
 /**
- * How a storage node with an empty disk joins. It may have lost promises and records that it had acknowledged. So it
- * counts in no quorum before every database has forgotten its earlier answers, and it has everything that any other
- * storage node has. Aurora replaces such a segment by changing the membership (SIGMOD 2018, section 4), while writes
+ * Rejoins a storage node whose disk is empty. The node may have lost promises and records that it had acknowledged, so it
+ * counts toward no quorum until every database has discarded its earlier acknowledgements and it has caught up with every
+ * other storage node. Aurora instead replaces such a segment by a membership change (SIGMOD 2018, section 4), while writes
  * continue.
  */
 import type { World } from '../../../harness/index.ts'
@@ -44,7 +44,7 @@ export class Joining {
     })
   }
 
-  /** To be called when the node has received records. */
+  /** Call this after the node receives records. The node becomes a member once it has reached the goal. */
   checkProgress(truncations: readonly Truncation[]): void {
     if (this.goal === undefined || this.options.scl() < lastValid(this.goal, truncations)) return
     this.goal = undefined

@@ -1,8 +1,8 @@
 /**
- * A read replica (SIGMOD 2017, section 4.2.4). The writer streams its log. Records about pages in the buffer cache are
- * applied, others are dropped: those pages come from the storage that the writer uses, too. The read point is the VDL
- * of the stream, and a statement sees all pages as of one read point. To see everything that was acknowledged before,
- * the replica first asks the writer for its VDL (Aurora calls that GLOBAL read consistency).
+ * A read replica (SIGMOD 2017, section 4.2.4). The writer streams its log, and the replica applies the records for pages
+ * in its buffer cache. It drops the other records, because it can fetch those pages from the shared storage. A statement
+ * sees all pages as of one read point, the volume-durable LSN (VDL) of the stream. Before each read the replica asks the
+ * writer for its VDL, so that the read sees every acknowledged write (Aurora's GLOBAL read consistency).
  */
 import type { Message, World } from '../../../harness/index.ts'
 import type { QuorumCalls } from '../shared/quorum-calls.ts'
@@ -25,7 +25,7 @@ export interface ReplicaOptions {
 /** Log records that have become durable. */
 export interface Stream {
   readonly epoch: number
-  /** The VDL before these records, and with them. */
+  /** `after` is the VDL before these records, and `vdl` is the VDL that includes them. */
   readonly after: number
   readonly vdl: number
   readonly records: readonly LogRecord[]

@@ -1,8 +1,10 @@
 /**
- * A storage node's copy of the log (SIGMOD 2017, section 3.3): "the log is the database", and a page is built from the
- * records about it. Each record names the one before it, so the node knows what it lacks. The records without a gap
- * form the chain, whose end is the segment-complete LSN; later ones wait until gossip has filled the gap. This segment
- * keeps the whole log; Aurora garbage-collects records that no reader needs (section 4.2.3).
+ * A storage node's copy of the log (SIGMOD 2017, section 3.3). "The log is the database": a page is built by replaying its
+ * records. Each record points to its predecessor, so the node can detect gaps. The gapless prefix is the chain, and its
+ * last LSN is the segment-complete LSN (SCL). Later records wait until gossip fills the gap: with records 1 and 3 the SCL
+ * is 1, and it becomes 3 when record 2 arrives.
+ *
+ * This segment keeps the whole log; Aurora garbage-collects records that no reader needs (section 4.2.3).
  */
 import type { Json, Storage } from '../../../harness/index.ts'
 import { evaluate } from '../shared/store.ts'
@@ -12,7 +14,7 @@ const FILE = 'redo'
 
 export class Segment {
   private chain: LogRecord[] = []
-  /** Records beyond a gap, by the LSN before them. */
+  /** Records after a gap, keyed by their predecessor's LSN. */
   private loose = new Map<number, LogRecord>()
 
   constructor(
@@ -29,12 +31,12 @@ export class Segment {
     return this.chain.at(-1)?.lsn ?? 0
   }
 
-  /** The last end of a mini-transaction in the chain. */
+  /** The LSN that ends the last complete mini-transaction in the chain. */
   get consistent(): number {
     return this.chain.findLast(({ ends }) => ends)?.lsn ?? 0
   }
 
-  /** The highest LSN, gaps or not: only AU3 uses this. */
+  /** The highest LSN, ignoring gaps. Only AU3 uses it. */
   get highest(): number {
     return Math.max(this.scl, ...[...this.loose.values()].map(({ lsn }) => lsn))
   }
@@ -49,7 +51,7 @@ export class Segment {
     this.extendChain()
   }
 
-  /** Drops what recoveries have annulled. @param truncations those of all recoveries */
+  /** Drops annulled records. @param truncations the annulled ranges of all recoveries so far */
   truncate(truncations: readonly Truncation[]): void {
     const isValid = ({ lsn }: LogRecord): boolean => !isAnnulled(lsn, truncations)
     this.truncations = truncations
@@ -60,13 +62,13 @@ export class Segment {
     this.extendChain()
   }
 
-  /** At most `count` records after one of the chain; none if that is not in the chain. */
+  /** Returns up to `count` records that follow `lsn`, or none if `lsn` is not in the chain. */
   after(lsn: number, count: number): readonly LogRecord[] {
     const length = this.lengthUpTo(lsn)
     return length === undefined ? [] : this.chain.slice(length, length + count)
   }
 
-  /** A page as of a record: null if nothing was written by then; undefined if that record is not in the chain. */
+  /** Returns the page as of LSN `at`: null if it was unwritten then, undefined if `at` is not in the chain. */
   page(key: string, at: number): Json | undefined {
     const length = this.lengthUpTo(at)
     if (length === undefined) return undefined
@@ -88,7 +90,7 @@ export class Segment {
     }
   }
 
-  /** How many records of the chain end with this one; undefined if it is not in the chain. */
+  /** The length of the chain up to and including `lsn`, or undefined if `lsn` is not in the chain. */
   private lengthUpTo(lsn: number): number | undefined {
     if (lsn === 0) return 0
     let [low, high] = [0, this.chain.length - 1]

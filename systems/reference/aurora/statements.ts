@@ -1,4 +1,4 @@
-/** What clients ask of a database, and which changes of pages that makes. */
+/** The statements that clients send to a database, and the page changes that they produce. */
 import type { Json } from '../../../harness/index.ts'
 import { type Command, evaluate, type Result } from '../shared/store.ts'
 import type { Redo } from './volume.ts'
@@ -14,7 +14,7 @@ export type Statement =
 
 export interface Execution {
   readonly result: Result
-  /** One mini-transaction: all of it takes effect, or nothing. */
+  /** One mini-transaction, which takes effect atomically. */
   readonly redo: readonly Redo[]
 }
 
@@ -23,7 +23,7 @@ export const pagesOf = (statement: Statement): readonly string[] => {
   return 'keys' in statement ? statement.keys : [statement.key]
 }
 
-/** @param read returns what a page holds */
+/** @param read returns the contents of a page */
 export const execute = (statement: Statement, read: (page: string) => Json): Execution => {
   if ('keys' in statement) return { result: { value: statement.keys.map(read) }, redo: [] }
   if (statement.f === 'txn') {

@@ -1,9 +1,8 @@
 /**
- * A storage node (SIGMOD 2017, section 3.3): keeps a copy of the log, builds pages from it, and fetches missing records
- * from its peers by gossip. It does not vote on writes and knows no transactions. But it respects epochs: once it has
- * promised itself to the writer of one, it accepts nothing from earlier ones. "Rather than waiting for a lease to
- * expire, we just change the locks on the door" (SIGMOD 2018, section 2.4). It acknowledges only what is safe on its
- * disk.
+ * A storage node (SIGMOD 2017, section 3.3). It keeps a copy of the log, builds pages from it, and fetches missing records
+ * from its peers by gossip. It does not vote on writes and knows nothing about transactions, but it enforces epochs: once
+ * it has promised an epoch to a writer, it rejects writers of earlier epochs. "Rather than waiting for a lease to expire,
+ * we just change the locks on the door" (SIGMOD 2018, section 2.4). It acknowledges only durable records.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { QuorumCalls } from '../shared/quorum-calls.ts'
@@ -80,7 +79,7 @@ export class StorageNode implements Program {
     else if (body.type === 'fence' && isMember) this.promise(message)
   }
 
-  /** Promises itself to a database that wants to write, and refuses earlier writers from then on. */
+  /** Promises an epoch to a candidate writer, which fences off all earlier writers. */
   private promise(message: Message): void {
     const { epoch, owner } = message.body as unknown as Promised
     const { promised } = this.stored
@@ -93,7 +92,7 @@ export class StorageNode implements Program {
     this.sendSafely(message, { type: 'fence_ok', ...this.survey() })
   }
 
-  /** The writer of a new epoch has recovered the volume. */
+  /** Adopts the volume that the writer of a new epoch has recovered. */
   private open(message: Message): void {
     const volume = message.body.volume as Volume
     const { epoch } = volume
@@ -124,12 +123,12 @@ export class StorageNode implements Program {
     if (this.joining.isMember) this.world.send(src, { type: 'refused', epoch })
   }
 
-  /** A node that is still joining takes records, but counts in no quorum. */
+  /** A joining node stores records but does not acknowledge them, so it counts toward no quorum. */
   private acknowledge(message: Message, answer: Body): void {
     if (this.joining.isMember) this.sendSafely(message, answer)
   }
 
-  /** Answers when everything that the node has is safe on disk. */
+  /** Replies once all earlier writes are durable. */
   private sendSafely({ src, body }: Message, answer: Body): void {
     const { incarnation } = this.joining
     const { call } = body
@@ -181,7 +180,7 @@ export class StorageNode implements Program {
     return { volume: this.stored.volume, scl, consistent }
   }
 
-  /** Moves to a later epoch, in which some records are annulled, and to a later promise. */
+  /** Adopts the volume and the promise if they are newer than the stored ones, and drops newly annulled records. */
   private adopt(volume: Volume, promised: Promised = this.stored.promised): void {
     const { stored } = this
     const isLater = volume.epoch > stored.volume.epoch

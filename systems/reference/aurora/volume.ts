@@ -1,8 +1,8 @@
 /**
- * The log of a volume, its epochs and its quorums (Verbitski and others, "Amazon Aurora: Design Considerations for
- * High Throughput Cloud-Native Relational Databases", SIGMOD 2017; "Amazon Aurora: On Avoiding Distributed Consensus
- * for I/Os, Commits, and Membership Changes", SIGMOD 2018). Six storage nodes in three zones keep the log; four must
- * have a write, and three answer a read.
+ * The log of a volume, its epochs and its quorums (Verbitski et al., "Amazon Aurora: Design Considerations for High
+ * Throughput Cloud-Native Relational Databases", SIGMOD 2017; "Amazon Aurora: On Avoiding Distributed Consensus for I/Os,
+ * Commits, and Membership Changes", SIGMOD 2018). Six storage nodes in three zones keep the log; four must have a write,
+ * and three answer a read.
  */
 import type { Command } from '../shared/store.ts'
 
@@ -10,7 +10,7 @@ export const ZONES = ['a', 'b', 'c'] as const
 
 export const READ_QUORUM = 3
 export const WRITE_QUORUM = 4
-/** AU1. */
+/** The write quorum with seeded bug AU1. */
 export const SMALL_WRITE_QUORUM = 3
 
 /** How far above the durable log a writer may allocate LSNs (the LSN allocation limit: 2017, section 4.2.1). */
@@ -38,22 +38,22 @@ export interface Truncation {
 /** Every epoch begins with a recovery and has one writer. */
 export interface Volume {
   readonly epoch: number
-  /** Of all recoveries up to this epoch, oldest first. */
+  /** The annulled ranges of all recoveries up to this epoch, oldest first. */
   readonly truncations: readonly Truncation[]
 }
 
-/** A storage node's promise to one run of a database: it accepts nothing from earlier epochs. */
+/** A storage node's promise to one database process that it will reject earlier epochs. */
 export interface Promised {
   readonly epoch: number
   readonly owner: string
 }
 
-/** What a storage node tells a database that recovers the volume. */
+/** A storage node's report to a database that is recovering the volume. */
 export interface Survey {
   readonly volume: Volume
   /** The segment-complete LSN: the node has all records up to it. */
   readonly scl: number
-  /** The last end of a mini-transaction up to there. */
+  /** The LSN that ends the last complete mini-transaction at or below `scl`. */
   readonly consistent: number
 }
 
@@ -73,6 +73,6 @@ export const lastValid = (lsn: number, truncations: readonly Truncation[]): numb
 /** `a1` and `a2` store the log in zone a, `db-a` is a database there. */
 export const zoneOf = (name: string): string => name.replace('db-', '').charAt(0)
 
-/** What a quorum of these has reached: the n-th highest; -1 if there are fewer. */
+/** The highest value that at least `quorum` of the values have reached, or -1 if there are too few values. */
 export const reachedByQuorum = (quorum: number, values: readonly number[]): number =>
   [...values].sort((a, b) => b - a)[quorum - 1] ?? -1

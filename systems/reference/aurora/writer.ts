@@ -1,8 +1,14 @@
 /**
- * The one database that writes (SIGMOD 2017, section 4.2). No statement is answered before the volume-durable LSN
- * (VDL) has passed it, not even a read, which may have seen changes that are not durable yet. The paper assumes that a
- * writer that is cut off has failed. This one asks a read quorum before it answers a read, because a write quorum has
- * promised itself to any later writer.
+ * The writer (SIGMOD 2017, section 4.2). It sends log records to all storage nodes and tracks the volume-durable LSN
+ * (VDL): the end of the last mini-transaction that a write quorum has without a gap. It answers a statement only when the
+ * VDL has caught up with it. Reads wait too, because they may have seen changes that are not durable yet.
+ *
+ * Example: the six nodes are complete up to 9, 9, 8, 7, 5 and 3, so four of them have reached 7. If mini-transactions end
+ * at 6 and 8, the VDL is 6.
+ *
+ * The paper assumes that a partitioned writer has failed. This writer instead checks with a read quorum before it answers
+ * a read: that quorum overlaps the write quorum that elected any later writer. So a read, like a write, costs one round
+ * trip to storage.
  */
 import type { Json, Message, World } from '../../../harness/index.ts'
 import { replyResult, replyUnknown } from '../shared/replies.ts'
@@ -32,7 +38,7 @@ export interface WriterOptions {
 
 const BOXCAR_MS = 2
 const BATCH = 128
-/** A writer counts as cut off after this many ticks without a quorum, or when it takes longer than this to open. */
+/** A writer counts as cut off after this many ticks without a quorum, or if opening takes longer than `OPENING_TICKS`. */
 const CUT_OFF_TICKS = 6
 const OPENING_TICKS = 40
 
@@ -48,9 +54,9 @@ interface Callbacks {
 }
 
 interface Waiting extends Callbacks {
-  /** The VDL must reach this LSN, */
+  /** The LSN that the VDL must reach. */
   readonly lsn: number
-  /** and a read quorum must have answered this message. */
+  /** The number of the message that a read quorum must have acknowledged. */
   readonly number: number
 }
 
@@ -101,7 +107,7 @@ export class Writer {
     return this.silentTicks > CUT_OFF_TICKS || (!this.leads && this.ticks > OPENING_TICKS)
   }
 
-  /** Also sends again what may be lost. */
+  /** Heartbeats also retransmit pending records that a node has not acknowledged. */
   sendHeartbeats(): void {
     this.ticks++
     this.silentTicks++
@@ -117,7 +123,7 @@ export class Writer {
     if (this.vdl !== undefined) this.streamToReplicas(this.vdl, [])
   }
 
-  /** Ends without answers: the outcomes are unknown. */
+  /** Stops writing, and tells waiting clients that their outcome is unknown. */
   close(): void {
     this.vdl = undefined
     this.cache.close()
@@ -168,7 +174,7 @@ export class Writer {
     }
   }
 
-  /** Whether the next recovery would annul this many more LSNs. */
+  /** Whether this many more LSNs fit within the allocation limit, beyond which a recovery could not annul them. */
   private mayAllocate(records: number): boolean {
     const durable = Math.max(this.vdl!, this.options.firstLsn - 1)
     return this.nextLsn + records - durable <= ALLOCATION_LIMIT
@@ -189,7 +195,8 @@ export class Writer {
   }
 
   /**
-   * A boxcar leaves with the first record; records that come meanwhile take the next one (SIGMOD 2018, section 2.2).
+   * Sends a batch (a "boxcar") as soon as it has one record. Records that arrive in the meantime go in the next batch
+   * (SIGMOD 2018, section 2.2).
    */
   private sendBoxcar(): void {
     const records = this.boxcar.splice(0)
@@ -204,14 +211,14 @@ export class Writer {
     this.waiting.push({ ...callbacks, lsn: this.lastLsn, number: 0 })
   }
 
-  /** Also waits until a read quorum has confirmed that it still accepts this epoch. */
+  /** Like `whenDurable`, but also waits until a read quorum confirms that it still accepts this epoch. */
   private whenConfirmed(callbacks: Callbacks): void {
     this.number++
     this.waiting.push({ ...callbacks, lsn: this.lastLsn, number: this.number })
     for (const node of this.acknowledged.keys()) this.sendRedo(node, [])
   }
 
-  /** A storage node has taken what it was sent. */
+  /** Handles a storage node's acknowledgement. */
   receiveTaken({ src, body }: Message): void {
     const { epoch, scl, number } = body as unknown as Acknowledged & { readonly epoch: number }
     if (epoch !== this.epoch) return
@@ -221,7 +228,7 @@ export class Writer {
     this.advance()
   }
 
-  /** A storage node has lost its disk, and with it what it had acknowledged. */
+  /** Discards the acknowledgements of a storage node that has lost its disk. */
   forget(node: string): void {
     this.acknowledged.delete(node)
   }

@@ -8,7 +8,7 @@ import type { Item } from './item.ts'
 import { FifoOrder } from './order.ts'
 import { TotalOrder } from './total.ts'
 
-/** Long enough for a few faults, s. */
+/** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 6
 
 const target = targetsOf('broadcast', TIME_LIMIT_S)
@@ -23,7 +23,7 @@ describe('broadcast', () => {
   })
 
   test.for([Eager, Lazy])(
-    'a late packet of a node that has lost its disk goes back to it: %o',
+    'a late packet from a node that has since lost its disk is forwarded back to that node: %o',
     (Layer) => {
       const sent: string[] = []
       const layer = new Layer({
@@ -51,7 +51,7 @@ describe('broadcast', () => {
   }
 
   test.for([1, 2, 3])(
-    'a sequencer that loses its disk, and then restarts, breaks no promise and goes on, seed %i',
+    'a sequencer that loses its disk, and then restarts, causes no violation and keeps making progress, seed %i',
     async (seed) => {
       const { proof, verdicts } = await playWith(seed, ['wipe', 'kill', 'wipe', 'kill'])
       expect(proof?.anomaly).toBeUndefined()
@@ -62,8 +62,8 @@ describe('broadcast', () => {
     },
   )
 
-  // It took twice what came while it read its log.
-  test('a node that restarts again and again delivers nothing twice', async () => {
+  // Regression: items that arrived while the node was replaying its log were processed twice.
+  test('a node that restarts repeatedly delivers no message twice', async () => {
     for (let seed = 1; seed <= 8; seed++) {
       const { proof } = await playWith(seed, ['kill', 'kill', 'kill', 'kill', 'kill'])
       expect(proof?.anomaly, `seed ${seed}`).toBeUndefined()
@@ -71,7 +71,7 @@ describe('broadcast', () => {
   })
 })
 
-/** An item of an incarnation with the counts of its stamp. */
+/** Builds an item whose stamp is the given vector clock. */
 const item = (
   incarnation: string,
   stamp: Readonly<Record<string, number>>,
@@ -85,7 +85,7 @@ const item = (
 
 describe('orders', () => {
   // Birman, Schiper and Stephenson 1991, figure 4: a reply overtakes what it replies to.
-  test('a reply that overtakes its original message waits for it', () => {
+  test('causal order holds back a reply that overtakes the original message', () => {
     const ordered = (bug: Bug | 'none'): readonly unknown[] => {
       const delivered: unknown[] = []
       const deliver = ({ message }: Item): void => void delivered.push(message)
@@ -98,7 +98,7 @@ describe('orders', () => {
     expect(ordered('GO3')).toEqual([2, 1])
   })
 
-  test('a message waits for the earlier ones of its sender, also for those of an earlier incarnation', () => {
+  test('FIFO order holds back a message until its sender’s earlier messages arrive, across incarnations', () => {
     const delivered: unknown[] = []
     const order = new FifoOrder('c.1', ({ message }) => void delivered.push(message))
     order.take(item('a.2', { 'a.1': 2, 'a.2': 1 }, 3))
@@ -108,7 +108,7 @@ describe('orders', () => {
     expect(delivered).toEqual([1, 2, 3])
   })
 
-  test('a stamp lists what its node has delivered since its last broadcast', () => {
+  test('a causal stamp lists the messages delivered since the node’s last broadcast', () => {
     const order = new CausalOrder({ incarnation: 'c.1', bug: 'none', deliver: () => {} })
     order.take(item('a.1', { 'a.1': 1 }, 1))
     expect(order.stamp(7)).toEqual({ stamp: { 'a.1': 1, 'c.1': 1 }, after: [1] })
@@ -118,7 +118,7 @@ describe('orders', () => {
     expect(after).toEqual([7, 2])
   })
 
-  /** A node's total order, its delivered messages, and the words that are not stable yet. */
+  /** Builds a node's total-order layer. `unstable` holds the callbacks of control messages that are not stable yet. */
   const totalOrder = (self: string) => {
     const delivered: unknown[] = []
     const unstable: (() => void)[] = []
@@ -143,7 +143,7 @@ describe('orders', () => {
   const place = (incarnation: string, nth: number, of: string): Item =>
     word(incarnation, { kind: 'sequence', sequence: nth, of })
 
-  test('a new sequencer delivers nothing by a late sequence number that its epoch does not confirm', () => {
+  test('a new sequencer ignores a late sequence number that its epoch does not confirm', () => {
     const { order, delivered } = totalOrder('a')
     order.take(word('a.0', { kind: 'epoch', past: [] }))
     order.take(item('c.1', {}, 1))
@@ -165,7 +165,7 @@ describe('orders', () => {
     expect(delivered).toEqual([1, 3])
   })
 
-  test('the incarnations of a sequencer may become known in any order', () => {
+  test('delivery waits for the latest epoch when a sequencer’s incarnations are learned out of order', () => {
     const { order, delivered } = totalOrder('b')
     order.take(item('c.1', {}, 1))
     for (const incarnation of ['a.3', 'a.1', 'a.2']) order.onIncarnation(incarnation)
@@ -180,7 +180,7 @@ describe('orders', () => {
     expect(delivered).toEqual([1])
   })
 
-  test('a sequencer delivers a message when a majority knows its sequence number', () => {
+  test('a sequencer delivers a message only once its sequence number is stable', () => {
     const { order, delivered, unstable } = totalOrder('a')
     order.start()
     order.take(item('b.1', {}, 1))

@@ -1,4 +1,4 @@
-/** Mistakes that people make when they build broadcast protocols. */
+/** Seeded bugs: mistakes that people make when they build broadcast protocols. */
 export const bugs = {
   GO1: 'lost messages are not sent again',
   GO2: 'a message counts as known before it is on disk, so a crash between the two loses it',

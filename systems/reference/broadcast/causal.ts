@@ -1,8 +1,14 @@
 /**
- * Causal order by vector clocks (Birman, Schiper and Stephenson, "Lightweight Causal and Atomic Group Multicast", 1991,
- * section 5.1): a message is delivered after all messages that its sender had delivered or broadcast before it. Its
- * stamp counts them by sender. It is the next one when it is the next message of its sender and everything else in the
- * stamp was delivered here.
+ * Causal order: a message is delivered after every message that its sender had delivered or broadcast before it.
+ *
+ * Each message carries a vector clock that counts those messages per sender. A receiver holds the message back until it is
+ * the next one from its sender and all other messages in the clock have been delivered.
+ *
+ * Example: a broadcasts m1 with {a: 1}. b delivers m1 and replies with m2, stamped {a: 1, b: 1}. If m2 reaches c first, c
+ * holds it back until it has delivered m1.
+ *
+ * Cost: no extra messages; each stamp has up to one counter per sender incarnation. Source: Birman, Schiper and
+ * Stephenson, "Lightweight Causal and Atomic Group Multicast", 1991, section 5.1.
  */
 import type { Json } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
@@ -25,9 +31,9 @@ export interface CausalOptions {
 }
 
 export class CausalOrder implements Order {
-  /** Counts delivered messages by sender, and for this node what it has broadcast. */
+  /** Messages delivered per sender. This node's own entry counts the messages that it has broadcast. */
   private clock: VectorClock = {}
-  /** This node's last message, and what it has delivered since. */
+  /** This node's last broadcast, and the messages that it has delivered since. */
   private recent: Json[] = []
   private readonly queue: HoldBackQueue
   constructor(private readonly options: CausalOptions) {

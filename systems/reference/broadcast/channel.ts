@@ -33,9 +33,9 @@ export class Channel {
   readonly dissemination: Dissemination
   private readonly order: Order
   private readonly known = new Set<string>()
-  /** Names of items that were delivered, or need not be. */
+  /** Names of delivered items and of processed control messages. */
   private readonly finished = new Set<string>()
-  /** How many items are its own. */
+  /** The number of items that this incarnation has broadcast. */
   private sent = 0
   private isReadingLog = true
   private readonly has = (bug: Bug): boolean => this.options.bug === bug
@@ -47,7 +47,7 @@ export class Channel {
 
   readLog(): void {
     const { disk, incarnation, name } = this.options
-    // A copy: what arrives from now on is taken in its own turn.
+    // Copy the log. Items that arrive during the replay go through `receive`, and must not be processed twice.
     const entries = [...disk.storage.entries(`log/${name}`)] as readonly Entry[]
     const items = entries.flatMap((entry) => ('item' in entry ? [entry.item] : []))
     for (const item of items) this.known.add(nameOf(item))
@@ -64,12 +64,12 @@ export class Channel {
     })
   }
 
-  /** The node has joined. */
+  /** Called once the node has joined the cluster. */
   start(): void {
     this.order.start?.()
   }
 
-  /** Broadcasts a client's message. Calls back when it is safe on this node's disk, or when it is stable. */
+  /** Broadcasts a client's message. Calls back when it is durable here (`safe`) or a majority has delivered it (`stable`). */
   broadcast(
     message: Json,
     until: 'safe' | 'stable',
@@ -82,12 +82,12 @@ export class Channel {
     this.send(item, until === 'safe' ? then : () => {})
   }
 
-  /** Broadcasts a word to the order layers of the other nodes. */
+  /** Broadcasts a control message (a "word") to the order layers of the other nodes. */
   broadcastWord(word: Json): void {
     this.send(this.nextItem(word, null), () => {})
   }
 
-  /** Takes an item that has arrived, and calls back when it is safe. */
+  /** Logs an incoming item, and calls back when it is durable. */
   receive(item: Item, from: string, then: () => void): void {
     const isNew = !this.known.has(nameOf(item))
     if (!isNew && !this.has('GO5')) {
@@ -102,7 +102,7 @@ export class Channel {
     })
   }
 
-  /** A node has begun a new incarnation. Calls back when that is safe. */
+  /** Logs a node's new incarnation, and calls back when the entry is durable. */
   receiveIncarnation(incarnation: string, then: () => void): void {
     const { disk, name } = this.options
     if (this.incarnations.has(incarnation)) {
@@ -122,10 +122,10 @@ export class Channel {
     this.finish(item)
   }
 
-  /** Nothing more is to be done with an item. */
+  /** Marks an item as processed, and tells its sender. */
   finish(item: Item): void {
     this.finished.add(nameOf(item))
-    // The sender asks about items that were delivered in an earlier run.
+    // Stay silent during log replay. A sender that is still waiting for these items will ask again.
     if (!this.isReadingLog) this.options.stability.noteDelivered(this.options.name, item)
   }
 

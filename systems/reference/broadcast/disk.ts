@@ -1,7 +1,7 @@
 /**
- * A node's disk as its layers use it: each write calls back when it is safe. Only one sync is under way at a time, and
- * it covers all writes before it. So callbacks come in the order of the writes, and what a node does live happens in
- * the same order as when it reads its log again.
+ * Group commit: each write calls back when it is durable. Only one sync is in flight at a time, and it covers all earlier
+ * writes. Callbacks therefore run in write order, so a node processes items in the same order live and when it replays its
+ * log.
  */
 import type { Storage } from '../../../harness/index.ts'
 
@@ -21,7 +21,7 @@ export class Disk {
     this.sync(then)
   }
 
-  /** Calls back when everything written so far is safe. */
+  /** Calls back when everything written so far is durable. */
   sync(then: () => void): void {
     this.waiting.push(then)
     if (!this.isSyncing) this.startSync()

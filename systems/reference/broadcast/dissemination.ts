@@ -1,7 +1,7 @@
 /**
- * The layer that brings an item to all nodes. The order layers above rely on it, and it knows nothing of them
- * (Hadzilacos and Toueg, "A Modular Approach to Fault-Tolerant Broadcasts and Related Problems", 1994, section 3).
- * Algorithm numbers are those of Cachin and others; gossip.ts has another way.
+ * The layer that brings an item to all nodes. The order layers above rely on it, and it knows nothing of them (Hadzilacos
+ * and Toueg, "A Modular Approach to Fault-Tolerant Broadcasts and Related Problems", 1994, section 3). Algorithm numbers
+ * are those of Cachin et al.; gossip.ts has another way.
  */
 import type { Body, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
@@ -11,9 +11,9 @@ import { type Item, nodeOf } from './item.ts'
 import type { Links } from './links.ts'
 
 export interface Dissemination {
-  /** An item has become safe here: this node's own, or one that has arrived. */
+  /** Called when an item, local or received, has become durable on this node. */
   forward(item: Item, from: string): void
-  /** After a restart: the items that the node has on disk. */
+  /** Called after a restart with the items that the node has on disk. */
   resume(items: readonly Item[]): void
   /** A node has begun a new incarnation, and no longer forwards the items of earlier ones. */
   onIncarnation?(incarnation: string): void
@@ -52,16 +52,16 @@ export class BestEffort implements Dissemination {
 }
 
 /**
- * Eager reliable broadcast (algorithm 3.3): every node forwards an item when it first gets it. No failure detector is
- * needed.
+ * Eager reliable broadcast (algorithm 3.3): every node forwards an item when it first receives it. This needs no failure
+ * detector, but costs O(n²) messages per item for n nodes.
  */
 export class Eager implements Dissemination {
-  /** Node → its present incarnation. */
+  /** Node → its current incarnation. */
   private readonly current = new Map<string, string>()
 
   constructor(private readonly options: DisseminationOptions) {}
 
-  /** The sender has its item, unless it has lost its disk since. */
+  /** Skips the item's sender and the node that relayed it, unless the sender has since lost its disk. */
   forward(item: Item, from: string): void {
     const { incarnation } = item
     const sender = nodeOf(incarnation)
@@ -81,19 +81,20 @@ export class Eager implements Dissemination {
 }
 
 /**
- * Lazy reliable broadcast (algorithm 3.2): the sender sends, and the others forward its items only when they suspect
- * it. A wrong suspicion costs messages and breaks nothing. A node that has lost its disk cannot continue its earlier
- * broadcasts, so the others forward the items of its earlier incarnations.
+ * Lazy reliable broadcast (algorithm 3.2): the sender sends an item to all nodes, and the others forward it only if they
+ * suspect that the sender has failed. Without suspicions this costs O(n) messages per item; a false suspicion costs extra
+ * messages but is harmless. A node that has lost its disk cannot finish its earlier broadcasts, so the others forward the
+ * items of its earlier incarnations.
  */
 export class Lazy implements Dissemination {
-  /** Node → its present incarnation. */
+  /** Node → its current incarnation. */
   private readonly current = new Map<string, string>()
 
   constructor(private readonly options: DisseminationOptions) {
     options.heartbeats.onSuspicion((node) => this.forwardAll((one) => nodeOf(one) === node))
   }
 
-  /** Also to the node that it came from, which may have lost its disk since. */
+  /** Does not skip the node that the item came from, because that node may since have lost its disk. */
   forward(item: Item): void {
     const { incarnation } = item
     if (incarnation === this.options.incarnation || this.hasFailed(incarnation))

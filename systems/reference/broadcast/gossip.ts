@@ -1,7 +1,7 @@
 /**
- * Gossip (Demers and others, "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987). Rumour mongering
- * (section 1.4): a node sends a new item to a few others at once, which is fast and may miss some. Anti-entropy by push
- * and pull (section 1.3): from time to time each node compares all items with a random other node, which misses none.
+ * Gossip (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987). Rumour mongering (section
+ * 1.4): a node sends a new item to a few others at once, which is fast and may miss some. Anti-entropy by push and pull
+ * (section 1.3): from time to time each node compares all items with a random other node, which misses none.
  */
 import type { Json } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
@@ -13,7 +13,7 @@ const FANOUT = 2
 const ANTI_ENTROPY_MS = 50
 const BATCH = 100
 
-/** Incarnation → all its items up to a number are known, and some beyond. */
+/** Per incarnation: the end of the gapless prefix of known items, then the later ones. Items 1, 2, 3, 5 give [3, 5]. */
 type Digest = Readonly<Record<string, readonly [upTo: number, ...beyond: number[]]>>
 
 export class Gossip implements Dissemination {
@@ -30,7 +30,7 @@ export class Gossip implements Dissemination {
     }
   }
 
-  /** Anti-entropy brings what others lack. */
+  /** Nothing to resend: anti-entropy delivers the items that other nodes lack. */
   resume(): void {}
 
   receive(

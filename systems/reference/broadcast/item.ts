@@ -1,14 +1,14 @@
-/** What nodes send each other: broadcast messages, and words between equal layers. */
+/** The items that nodes broadcast: client messages, and control messages ("words") between order layers. */
 import type { Json } from '../../../harness/index.ts'
 
 export interface Item {
   /** The incarnation of its sender: a node that loses its disk begins a new one. */
   readonly incarnation: string
-  /** Counts the items of that incarnation in its channel, from 1. */
+  /** The item's sequence number within its incarnation and channel, starting at 1. */
   readonly number: number
-  /** What the order layer adds. */
+  /** Metadata of the order layer, such as a vector clock. */
   readonly stamp: Json
-  /** A client's message; null for a word between order layers. */
+  /** A client's message, or null for a control message. */
   readonly message: Json
 }
 
@@ -18,7 +18,7 @@ export interface Packet {
   readonly item: Item
 }
 
-/** Unique in its channel. */
+/** An ID that is unique within the item's channel. */
 export const nameOf = ({ incarnation, number }: Pick<Item, 'incarnation' | 'number'>): string =>
   `${incarnation}/${number}`
 

@@ -1,7 +1,7 @@
 /**
- * How a node with an empty disk joins. It may have lost messages that it had broadcast, and places that it had assigned
- * as sequencer. So it fetches all items from all other nodes before it takes part. They note its new incarnation before
- * they answer.
+ * Rejoins a node whose disk is empty. It may have lost messages that it had broadcast, and sequence numbers that it had
+ * assigned as the sequencer, so it fetches all items from all other nodes before it takes part. Those nodes log its new
+ * incarnation before they answer.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
@@ -43,7 +43,7 @@ export class Joining {
     })
   }
 
-  /** Another node joins: answers with all items, when its incarnation is safe on disk. */
+  /** Answers a joining node with all items, once its new incarnation is durable here. */
   receiveJoin({ src, body }: Message): void {
     const { world, channels } = this.options
     const incarnation = body.incarnation as string

@@ -1,7 +1,7 @@
 /**
- * Perfect links, the lowest layer (Cachin, Guerraoui and Rodrigues, "Reliable and Secure Distributed Programming",
- * 2011, section 2.4). A packet is sent again until the receiver has acknowledged it, which it does when the packet is
- * safe on its disk. Packets may arrive twice; the layer above recognizes them by name.
+ * Perfect links, the lowest layer (Cachin, Guerraoui and Rodrigues, "Reliable and Secure Distributed Programming", 2011,
+ * section 2.4). A packet is retransmitted until the receiver has made it durable and acknowledged it. Packets may arrive
+ * twice; the layer above removes duplicates by name.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
@@ -9,10 +9,10 @@ import type { Bug } from './bugs.ts'
 import { nameOf, type Packet } from './item.ts'
 
 const RESEND_MS = 100
-/** The most packets in one message. */
+/** The maximum number of packets per message. */
 const BATCH = 100
 
-/** Takes a packet, and calls back when it is safe. */
+/** Handles a packet, and calls back when it is durable. */
 export type TakePacket = (packet: Packet, from: string, then: () => void) => void
 
 interface Unacknowledged {
@@ -69,7 +69,7 @@ export class Links {
     const due = [...packets.values()].filter(({ isDue }) => isDue).slice(0, BATCH)
     for (const one of packets.values()) one.isDue = true
     if (due.length === 0) return
-    // To the end of the queue: the others are sent before these come again.
+    // Move these packets to the end of the queue, so that the others get their turn.
     for (const one of due) {
       packets.delete(keyOf(one.packet))
       packets.set(keyOf(one.packet), one)

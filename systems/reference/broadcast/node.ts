@@ -1,7 +1,7 @@
 /**
- * A node of a broadcast service in the manner of ISIS. It offers one channel for each guarantee that a broadcast can
- * give, and a client chooses one by name. Each channel is a stack of layers: perfect links, dissemination to all nodes,
- * and an order (Hadzilacos and Toueg 1994; Cachin, Guerraoui and Rodrigues 2011, chapter 3).
+ * A node of an ISIS-style broadcast service. It offers one channel for each guarantee that a broadcast can give, and a
+ * client chooses one by name. Each channel is a stack of layers: perfect links, dissemination to all nodes, and an order
+ * (Hadzilacos and Toueg 1994; Cachin, Guerraoui and Rodrigues 2011, chapter 3).
  */
 import type { Json, Message, Program, World } from '../../../harness/index.ts'
 import { AtMostOnce } from '../shared/connection.ts'

@@ -20,7 +20,7 @@ export interface Order {
 
 export interface Stamped {
   readonly stamp: Json
-  /** For the checker of causal order: what this node had delivered since its last broadcast. */
+  /** For the causal-order checker: this node's previous broadcast and the messages that it has delivered since. */
   readonly after?: readonly Json[]
 }
 
@@ -46,7 +46,7 @@ export const countIn = (clock: VectorClock, incarnation: string): number => cloc
 
 export const clockOf = ({ stamp }: Item): VectorClock => stamp as VectorClock
 
-/** Messages that wait for others. */
+/** Holds back messages until their predecessors have been delivered. */
 export class HoldBackQueue {
   private readonly items: Item[] = []
 
@@ -55,7 +55,7 @@ export class HoldBackQueue {
     private readonly deliver: Deliver,
   ) {}
 
-  /** Delivers an item when it is the next, and then those that have waited for it. */
+  /** Delivers the item if it is next, followed by any items that it unblocks. Otherwise queues it. */
   add(item: Item): void {
     if (!this.isNext(item)) {
       this.items.push(item)
@@ -71,9 +71,10 @@ export class HoldBackQueue {
 }
 
 /**
- * FIFO order (Hadzilacos and Toueg 1994, section 4.1): the messages of one node are delivered in the order in which it
- * has broadcast them. The stamp counts the earlier messages of the node, in this incarnation and in earlier ones, as
- * far as it knew them when this one began.
+ * FIFO order (Hadzilacos and Toueg 1994, section 4.1): each node's messages are delivered in the order in which it
+ * broadcast them. The stamp holds the message's number in this incarnation, and the number of messages that the sender has
+ * delivered from each of its earlier incarnations. For example, {a.1: 2, a.2: 1} is the first message of incarnation a.2,
+ * and waits for two messages of a.1.
  */
 export class FifoOrder implements Order {
   private delivered: VectorClock = {}

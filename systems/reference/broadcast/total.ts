@@ -1,17 +1,25 @@
 /**
- * Total order by a fixed sequencer (Défago, Schiper and Urbán, "Total Order Broadcast and Multicast Algorithms", 2004,
- * section 4.1): the first node. While it is down, nothing is delivered. It delivers a message only when a majority
- * knows the sequence number. When it loses its disk, it begins a new epoch, after every other node has told it which
- * sequence numbers of earlier epochs it has.
+ * Total order: all nodes deliver the same messages in the same order.
+ *
+ * The first node is a fixed sequencer. It broadcasts a sequence number for each message, and nodes deliver in that order;
+ * while it is down, no new message is ordered. The sequencer itself delivers a message only once its sequence number is
+ * stable. After losing its disk, it collects the surviving sequence numbers from all other nodes and starts a new epoch,
+ * which declares where each earlier epoch ends.
+ *
+ * Example: y reaches the sequencer before x, so it broadcasts (1, y) and (2, x). A node that received x first still
+ * delivers y, then x.
+ *
+ * Cost: one extra broadcast per message. Source: Défago, Schiper and Urbán, "Total Order Broadcast and Multicast
+ * Algorithms", 2004, section 4.1.
  */
 import type { Json, World } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
 import { type Item, nameOf, nodeOf } from './item.ts'
 import type { Deliver, Order, Stamped } from './order.ts'
 
-/** What the sequencer broadcasts. */
+/** A control message from the sequencer. */
 type Word =
-  /** Begins an incarnation: the earlier epochs in order. */
+  /** Starts a new epoch, and lists the earlier epochs in order. */
   | { readonly kind: 'epoch'; readonly past: readonly Epoch[] }
   /** A sequence number, counted from 1 in each incarnation, and the name of its message. */
   | { readonly kind: 'sequence'; readonly sequence: number; readonly of: string }
@@ -27,31 +35,31 @@ export interface TotalOptions {
   readonly bug: Bug | 'none'
   readonly deliver: Deliver
   readonly broadcastWord: (word: Json) => void
-  /** Calls back when a majority has finished an item of this node. */
+  /** Calls back when a majority has processed one of this node's items. */
   readonly whenStable: (item: Item, then: () => void) => void
-  /** Nothing more is to be done with a word. */
+  /** Marks a control message as processed. */
   readonly finish: (word: Item) => void
 }
 
 export class TotalOrder implements Order {
   private readonly messages = new Map<string, Item>()
   private readonly delivered = new Set<Item>()
-  /** The words with sequence numbers, by incarnation and number. */
+  /** Sequence-number assignments, keyed by incarnation and sequence number. */
   private readonly sequences = new Map<string, Item>()
   private epochs: readonly Epoch[] = []
-  /** The epoch that is being delivered, and its last sequence number that was. */
+  /** The index of the epoch being delivered, and the last sequence number delivered in it. */
   private currentEpoch = 0
   private lastDelivered = 0
   /** The sequencer's incarnations that are known here. */
   private readonly incarnations = new Set<string>()
-  // At the sequencer: messages with a sequence number, and the last one given.
+  // Used by the sequencer only: the messages that have a sequence number, and the last number assigned.
   private readonly sequenced = new Set<string>()
   private lastGiven = 0
   private hasBegunEpoch = false
   private isSequencing = false
 
   constructor(private readonly options: TotalOptions) {
-    // A new sequencer must not deliver by late sequence numbers that its own epoch will declare invalid.
+    // A new sequencer must not act on late sequence numbers that its own epoch will declare invalid.
     this.onIncarnation(options.incarnation)
   }
 
@@ -124,7 +132,7 @@ export class TotalOrder implements Order {
     this.options.deliver(message)
   }
 
-  /** After a new incarnation, only its epoch says which earlier sequence numbers are valid. */
+  /** Once the sequencer has a new incarnation, only its epoch message says which earlier sequence numbers are valid. */
   private isLatestEpochKnown(): boolean {
     const known = new Set(this.epochs.map(([incarnation]) => incarnation))
     return [...this.incarnations].every((incarnation) => known.has(incarnation))
@@ -150,7 +158,7 @@ export class TotalOrder implements Order {
     this.say({ kind: 'epoch', past: [...past, ...others.map((one): Epoch => [one, 0])] })
   }
 
-  /** No node can have delivered beyond a sequence number, or a message, that no node has. */
+  /** Ends an epoch before the first missing sequence number or message. No node has it, so none has delivered past it. */
   private endOf([incarnation]: Epoch): Epoch {
     let last = 0
     while (this.messageOf(this.sequences.get(`${incarnation}/${last + 1}`)) !== undefined) last++
@@ -162,7 +170,7 @@ export class TotalOrder implements Order {
     this.options.broadcastWord(word)
   }
 
-  /** A word that it broadcasts, or had broadcast before a restart. */
+  /** Records a control message that this node is broadcasting, or broadcast before a restart. */
   private noteOwnWord(word: Word): void {
     if (word.kind === 'sequence') {
       this.sequenced.add(word.of)

@@ -1,4 +1,4 @@
-/** Mistakes that people make when they build chain replication. */
+/** Seeded bugs: mistakes that people make when they build chain replication. */
 export const bugs = {
   CR1: 'the head answers a write before the tail has it',
   CR2: 'a node answers a read with a dirty version, which the tail may not have yet',

@@ -6,7 +6,7 @@ import { TestWorld } from '../shared/testing/test-world.ts'
 import { PING_MS } from './messages.ts'
 import { Server } from './server.ts'
 
-/** Long enough for a few faults, s. */
+/** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = targetsOf('chain', TIME_LIMIT_S)
@@ -21,8 +21,8 @@ describe('a chain', () => {
   )
 })
 
-// Found by a hunt: the master counted a server whose new state was then lost with its power, and reads were stale.
-test('a joining server counts only when its state is safe on disk', () => {
+// Found by a hunt: the master added a server that then lost its new state in a power failure, which caused stale reads.
+test('a joining server reports its new state to the master only once that state is durable', () => {
   const syncs: (() => void)[] = []
   const world = new TestWorld('n1', (then) => syncs.push(then))
   const options = { bug: 'none', snapshotAfter: 100, master: 'm1', reads: 'any' } as const

@@ -13,7 +13,7 @@ const FAILED_TICKS = 4
 
 export class Master implements Program {
   private configuration: Configuration = { epoch: 0, chain: [], joiner: null }
-  /** The last configuration that is safe on disk: servers hear only of this one. */
+  /** The last durable configuration. Only this one is announced to servers. */
   private announced: Configuration | undefined
   private readonly detector: FailureDetector
   /** Servers without state. */
@@ -56,7 +56,7 @@ export class Master implements Program {
   private reconfigure(): void {
     const { epoch, chain, joiner } = this.configuration
     const alive = chain.filter((name) => this.detector.isAlive(name) && !this.empty.has(name))
-    // No live server has everything: wait until one is back.
+    // No live server is known to have every acknowledged update, so wait for one to return.
     if (alive.length === 0 && chain.length > 0) return
     const isJoining = joiner !== null && this.detector.isAlive(joiner)
     const others = this.detector.alive().filter((name) => !chain.includes(name))
@@ -82,7 +82,7 @@ export class Master implements Program {
   private tell(server: string, asked?: Pick<Ping, 'run' | 'question'>): void {
     const { announced: configuration } = this
     if (configuration === undefined) return
-    // While a later configuration is being written, no server is confirmed in this one.
+    // While a newer configuration is being written, do not confirm that a server is still in the chain.
     const isCurrent = configuration.epoch === this.configuration.epoch
     const body = { type: 'configuration', configuration, ...(isCurrent ? asked : {}) }
     this.world.send(server, body)

@@ -1,12 +1,12 @@
-/** What the master and the servers of a chain send each other. */
+/** Messages between the master and the servers of a chain. */
 import type { Request } from '../shared/store.ts'
 
 /** The chain from head to tail. Epochs increase, and no two configurations share one. */
 export interface Configuration {
   readonly epoch: number
-  /** Servers that have every update that was ever answered. */
+  /** The servers that have every acknowledged update. */
   readonly chain: readonly string[]
-  /** A server behind the tail that is still receiving the state, so it does not count yet. */
+  /** A server after the tail that is still receiving the state, and is not yet a member of the chain. */
   readonly joiner: string | null
 }
 
@@ -16,7 +16,7 @@ export const PING_MS = 25
 export interface Ping {
   /** The epoch in which the server received its state; 0 when it has none. */
   readonly since: number
-  /** Names the run of the server and its question, so that it can match the answer. */
+  /** `run` identifies the server process and `question` numbers its pings, so that it can match replies to them. */
   readonly run: number
   readonly question: number
 }

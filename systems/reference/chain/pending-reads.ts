@@ -1,7 +1,7 @@
 /**
- * Reads that wait for two confirmations: from the master, that this node is still in the chain (in the paper a removed
- * server has stopped, so it need not ask); and, while an update of the key is under way, from the tail, how far it is
- * (CRAQ, section 2.3).
+ * Reads that are waiting for confirmation. The master must confirm that this node is still in the chain (the paper assumes
+ * that a removed server has stopped, so it needs no such check). If the key has an update in flight, the tail must also
+ * report its committed version (CRAQ, section 2.3).
  */
 import type { Message } from '../../../harness/index.ts'
 import { extract } from '../shared/world.ts'
@@ -9,14 +9,14 @@ import { extract } from '../shared/world.ts'
 export interface PendingRead {
   readonly message: Message
   readonly key: string
-  /** The question to the master that confirms it. */
+  /** The number of the first ping whose reply can confirm this read. */
   question: number
   isConfirmed: boolean
   hasAskedTail: boolean
 }
 
 export class PendingReads {
-  /** The last question to the master. */
+  /** The number of the last ping sent to the master. */
   question = 0
   private readonly reads: PendingRead[] = []
 
@@ -25,12 +25,12 @@ export class PendingReads {
     this.reads.push({ message, key, question, isConfirmed: false, hasAskedTail: false })
   }
 
-  /** The master has answered a question: this node was in the chain. */
+  /** Confirms the reads that arrived before this ping: the master replied that the configuration still holds. */
   confirm(question: number): void {
     for (const read of this.reads) if (read.question <= question) read.isConfirmed = true
   }
 
-  /** The chain has changed, so all need new confirmations. */
+  /** Discards all confirmations, because the chain has changed. */
   restart(): void {
     for (const read of this.reads)
       Object.assign(read, { question: this.question + 1, isConfirmed: false, hasAskedTail: false })

@@ -1,7 +1,17 @@
 /**
- * A server of a chain (van Renesse and Schneider, OSDI 2004). In plain chain replication the tail answers reads. With
- * CRAQ (Terrace and Freedman, "Object Storage on CRAQ", USENIX ATC 2009) every node does: a clean key from its own
- * state, a dirty one after it has asked the tail how far it is. Each node forwards only what is safe on its own disk.
+ * A server in chain replication, which provides a linearizable store.
+ *
+ * Writes enter at the head and pass down the chain; each node forwards only updates that are durable on its own disk. An
+ * update is committed when it reaches the tail, and the acknowledgement travels back to the head. In plain chain
+ * replication only the tail answers reads. With CRAQ every node does: it answers for a clean key from its own state, and
+ * for a dirty key (one with an update in flight) after asking the tail for its committed version.
+ *
+ * Example: in the chain a, b, c, x = 1 is committed and x = 2 has reached b. A read at b asks c, which does not have the
+ * new update yet, so b returns 1.
+ *
+ * Cost: a write takes 2(n - 1) hops on a chain of n servers. A read takes a round trip to the master, plus one to the tail
+ * if the key is dirty. Sources: van Renesse and Schneider, OSDI 2004; Terrace and Freedman, "Object Storage on CRAQ",
+ * USENIX ATC 2009.
  */
 
 import type { Message, Program, World } from '../../../harness/index.ts'
@@ -32,18 +42,18 @@ export class Server implements Program {
   /** Applies an update when it is committed. */
   private readonly machine: LoggedMachine<Request | null, Result>
   private configuration: Configuration
-  /** The epoch that is safe on disk. */
+  /** The epoch of the last durable configuration. */
   private entered = 0
   /** The last update that was sent to the successor in this epoch. */
   private sent = 0
-  /** The first update that the successor is sent again when it seems to lack some. */
+  /** The index at which retransmission to the successor starts in this epoch. */
   private resendFrom = 0
-  /** The epoch of the last state that is safe on disk: it counts for the master only then. */
+  /** The epoch of the last durable state transfer. Pings report this, so the master never relies on an unsynced state. */
   private stored: number
   private committedAtLastTick = 0
   private readonly waiting: WaitingClients
   private readonly reads = new PendingReads()
-  /** Tells answers to this run of the server from answers to an earlier one. */
+  /** Identifies this process, so that it ignores replies to requests from before a restart. */
   private readonly run: number
   private readonly has = (bug: Bug): boolean => this.options.bug === bug
 
@@ -91,7 +101,7 @@ export class Server implements Program {
     return this.path.indexOf(this.world.self)
   }
 
-  /** Whether it has the state that its position requires, and both are safe on disk. */
+  /** Whether this server has the state that its position requires, and both state and configuration are durable. */
   private get isActive(): boolean {
     const { configuration, entered, world, machine } = this
     const { epoch, chain, joiner } = configuration
@@ -134,14 +144,14 @@ export class Server implements Program {
     this.enterEpoch()
   }
 
-  /** Takes its position only when the configuration is safe on disk. */
+  /** The server takes up its new position only once the configuration is durable. */
   private enterEpoch(): void {
     const { epoch } = this.configuration
     this.machine.sync(() => {
       if (this.configuration.epoch !== epoch) return
       const { synced, applied } = this.machine
       this.entered = epoch
-      // Updates under way to a failed node are sent again to its successor (section 3.2).
+      // Updates in flight to a failed node are sent again to its successor (section 3.2).
       this.resendFrom = this.has('CR4') ? synced + 1 : applied + 1
       this.sent = this.resendFrom - 1
       if (this.position < 0)
@@ -185,7 +195,7 @@ export class Server implements Program {
     this.machine.sync(() => this.forward())
   }
 
-  /** Sends the successor what is safe here; at the tail that is committed. */
+  /** Sends durable updates to the successor. The tail commits them instead. */
   private forward(): void {
     if (!this.isActive) return
     const { epoch } = this.configuration
@@ -218,7 +228,7 @@ export class Server implements Program {
     this.machine.sync(() => this.forward())
   }
 
-  /** The successor lacks updates, or the whole state. */
+  /** Handles a successor's request for missing updates, or for the whole state. */
   private resend(message: Message): void {
     if (!this.isFrom(message, this.successor)) return
     const from = message.body.from as number
@@ -231,8 +241,8 @@ export class Server implements Program {
   }
 
   /**
-   * Sends the state with all updates that are safe here, committed or not: a member must have every update that was
-   * ever committed, and a restarted server does not know which were.
+   * Sends the state with all locally durable updates, committed or not: a member must have every update that was ever
+   * committed, and a restarted server does not know which were.
    */
   private sendState(joiner: string): void {
     const { log, applied, synced: index } = this.machine
@@ -252,7 +262,7 @@ export class Server implements Program {
     const state = body as unknown as State
     const { epoch } = state
     if (epoch !== this.configuration.epoch || this.entered !== epoch) return
-    // One state in each epoch: a late copy would replace a log that has grown since.
+    // Accept one state per epoch: a late duplicate would overwrite a log that has grown since.
     const hasState = this.machine.log.snapshot.since === epoch
     if (this.configuration.joiner !== this.world.self || hasState) return
     this.install(state)
@@ -275,7 +285,10 @@ export class Server implements Program {
     if (this.isFrom(message, this.successor)) this.commit(message.body.index as number)
   }
 
-  /** The tail has all updates up to `index`: the head answers its clients, the others pass the news on. */
+  /**
+   * The tail has all updates up to `index`: the head answers its clients, and the other servers pass the acknowledgement
+   * upstream.
+   */
   private commit(index: number): void {
     const { machine } = this
     const before = machine.applied
@@ -329,14 +342,14 @@ export class Server implements Program {
     replyResult(this.world, message, { value: store.read(key) })
   }
 
-  /** Whether this node knows of no update of the key under way. */
+  /** Whether this node has no uncommitted update for the key. */
   private isClean(key: string): boolean {
     if (this.isTail || this.has('CR2') || this.has('CR3')) return true
     const { log, applied } = this.machine
     return log.from(applied + 1).every((update) => update?.command.key !== key)
   }
 
-  /** At the tail: says how far it is. */
+  /** The tail replies with its commit index. */
   private answerVersionQuery({ src, body }: Message): void {
     if (!this.isActive || !this.isTail || body.epoch !== this.configuration.epoch) return
     this.world.send(src, { ...body, type: 'version', index: this.machine.applied })
@@ -346,7 +359,7 @@ export class Server implements Program {
     const { run, question, index } = message.body
     if (!this.isFrom(message, this.path.at(-1)) || run !== this.run) return
     this.commit(index as number)
-    // These reads need see only what the tail had when it was asked.
+    // These reads arrived before the query was sent, so the tail's answer is recent enough for them.
     const ready = this.reads.take(
       (read) => read.isConfirmed && read.hasAskedTail && read.question <= (question as number),
     )

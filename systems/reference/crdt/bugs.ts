@@ -1,4 +1,4 @@
-/** Mistakes in replicated data types and in their synchronization. */
+/** Seeded bugs: mistakes in replicated data types and in their synchronization. */
 export const bugs = {
   CD1: 'joining two counters adds them up, so a state that arrives twice counts twice',
   CD2: 'a counter is a single number, and the last write wins',

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { complaints, targetsOf } from '../../../harness/testing/trials.ts'
 import { join, type Replicated } from './lattice.ts'
 
-/** Long enough for a few faults, s. */
+/** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 6
 
 const target = targetsOf('crdt', TIME_LIMIT_S)
@@ -33,7 +33,7 @@ describe('a join', () => {
     expect(once!.updates).toEqual([1, 2, 3])
   })
 
-  test('with CD1, a counter that arrives twice counts twice', () => {
+  test('counts a duplicated counter state twice only with CD1', () => {
     const counter: Replicated = { updates: [1], state: { kind: 'counts', up: { a: 2 }, down: {} } }
     expect(join(counter, counter, 'none')).toEqual(counter)
     expect(join(counter, counter, 'CD1').state).toMatchObject({ up: { a: 4 } })

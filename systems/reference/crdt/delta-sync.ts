@@ -1,8 +1,13 @@
 /**
- * How replicas synchronize: delta intervals (Almeida, Shoker, Baquero 2018, algorithm 2). A node sends each other node
- * the changes that it has not acknowledged, or the whole state when some are no longer kept. A node may lose with its
- * disk what it has acknowledged, so changes are meant for one incarnation: another one refuses them and gets the whole
- * state.
+ * Synchronizes replicas by delta intervals (Almeida, Shoker, Baquero 2018, algorithm 2). A node numbers its changes and
+ * sends each peer the join of those that the peer has not acknowledged. If some of them have been discarded, it sends its
+ * whole state instead.
+ *
+ * Example: a node keeps changes 11 to 50. A peer that has acknowledged 47 gets the join of 48, 49 and 50; a peer that has
+ * acknowledged 5 gets the whole state.
+ *
+ * A peer that loses its disk also loses changes that it had acknowledged. Deltas are therefore addressed to one
+ * incarnation; any other incarnation rejects them and gets the whole state.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
@@ -19,7 +24,7 @@ export type Objects = Readonly<Record<string, Replicated>>
 
 interface Peer {
   incarnation: string | null
-  /** The last change that it has. */
+  /** The last change that the peer has acknowledged. */
   acknowledged: number
 }
 
@@ -28,9 +33,9 @@ export interface DeltaSyncOptions {
   readonly run: string
   readonly incarnation: string
   readonly allObjects: () => Objects
-  /** Takes objects in, and calls back when they are safe on disk. */
+  /** Merges the objects, and calls back when they are durable. */
   readonly receive: (objects: Objects, then: () => void) => void
-  /** Another node has the changes up to this one. */
+  /** Called when a peer has acknowledged all changes up to this one. */
   readonly onReplicated: (change: number) => void
 }
 

@@ -10,8 +10,8 @@ import { CrdtNode } from './node.ts'
 const LATEST = 'latest'
 
 /**
- * The client tells its node the latest time stamp that it knows: the node may have lost its disk, and a write must win
- * against those that its client has seen.
+ * The client sends the latest timestamp that it has seen with each request. Its node may have lost its disk, and a new
+ * write must still win over the writes that the client has seen.
  */
 const openCrdt = (context: ClientContext): Promise<Client<CrdtCall>> => {
   const { session = new Map() } = context

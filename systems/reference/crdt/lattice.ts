@@ -7,7 +7,7 @@
 import type { Json } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
 
-/** Actor → how much it has counted. An actor only counts up, so the larger number is the later one. */
+/** Actor → its running total. Totals only grow, so the larger one is the more recent. */
 export type Counts = Readonly<Record<string, number>>
 export type Stamp = readonly [time: number, actor?: string]
 
@@ -19,16 +19,16 @@ export interface CountsState {
 
 export interface DotsState {
   readonly kind: 'dots'
-  /** Dot → the element that was added with it. */
+  /** Dot (the unique tag of one add) → the element that it added. */
   readonly adds: Readonly<Record<string, Added>>
   readonly removed: Readonly<Record<string, true>>
-  /** Update → the value that it removes everywhere: only CD4 uses this. */
+  /** Update ID → a value to remove whether or not its adds were observed. Only CD4 uses this. */
   readonly purges: Readonly<Record<string, Json>>
 }
 
 export interface StampsState {
   readonly kind: 'stamps'
-  /** Entry → its latest value; null: removed. */
+  /** Entry → its latest value, or null if it was removed. */
   readonly entries: Readonly<Record<string, { readonly stamp: Stamp; readonly value: Json }>>
 }
 

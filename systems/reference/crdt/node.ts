@@ -1,7 +1,7 @@
 /**
- * A replica of a store of conflict-free replicated data types. It executes updates and reads at once, whatever the
- * network does. It acknowledges an update when another replica has it on disk, too, so that the update survives the
- * loss of one disk.
+ * A replica of a store of conflict-free replicated data types. It executes updates and reads at once, even during a
+ * partition. It acknowledges an update when another replica has it on disk, too, so that the update survives the loss of
+ * one disk.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { AtMostOnce } from '../shared/connection.ts'
@@ -24,7 +24,7 @@ export class CrdtNode implements Program {
   private readonly atMostOnce: AtMostOnce
   private readonly author: Author
   private dots = 0
-  /** The time of the last stamp that was given or seen. */
+  /** The highest timestamp issued or seen. */
   private latest = 0
   /** Clients that wait until another replica has their change. */
   private readonly waiting: { readonly change: number; readonly answer: () => void }[] = []
@@ -99,7 +99,7 @@ export class CrdtNode implements Program {
     for (const { answer } of extract(this.waiting, ({ change }) => change <= replicated)) answer()
   }
 
-  /** What is new here is a change of this replica, too. */
+  /** Objects with new updates count as local changes too, so that they propagate to other peers. */
   private receiveObjects(objects: Objects, then: () => void): void {
     const all = Object.entries(objects)
     const fresh = all.filter(([key, object]) => !includes(this.objects.get(key), object))
@@ -127,7 +127,7 @@ export class CrdtNode implements Program {
         this.latest = Math.max(this.latest, stamp[0])
   }
 
-  /** Later than all stamps seen, whatever the wall clock shows. */
+  /** Returns a timestamp later than every one seen, even if the wall clock is behind. */
   private nextStamp(): Stamp {
     if (this.bug === 'CD6') return [Math.floor(this.world.now() / 1000)]
     this.latest = Math.max(this.world.now(), this.latest + 1)

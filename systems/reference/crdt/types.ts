@@ -1,6 +1,6 @@
 /**
- * The data types: which delta an update makes (Almeida, Shoker, Baquero: "Delta state replicated data types", 2018),
- * what its client is told, and what a read returns.
+ * The data types. Each defines the delta that an update produces (Almeida, Shoker, Baquero: "Delta state replicated data
+ * types", 2018), the details returned to the client, and the value of a read.
  */
 import type { Json } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
@@ -9,11 +9,11 @@ import type { Added, CountsState, DotsState, Replicated, Stamp, State } from './
 /** The replica that makes an update. */
 export interface Author {
   readonly bug: Bug | 'none'
-  /** A name that no other run of a node has. */
+  /** Unique to this process: a restarted node gets a new name. */
   readonly actor: string
-  /** A dot that no other add has. */
+  /** Returns a new dot, the globally unique tag of one add. */
   nextDot(): string
-  /** Later than every stamp that the replica has given or seen. */
+  /** Returns a timestamp later than every one that the replica has issued or seen. */
   nextStamp(): Stamp
 }
 
@@ -28,7 +28,7 @@ export interface Update {
 interface Change {
   /** The delta. */
   readonly state: State
-  /** What the client is told: the updates that a remove has observed, or its timestamp. */
+  /** Returned to the client: the updates that this one observed and removed, or its timestamp. */
   readonly details?: Readonly<Record<string, Json>>
 }
 
@@ -87,7 +87,10 @@ const writeSum = (state: State | undefined, amount: number, actor: string): Chan
   return { state: { kind: 'stamps', entries: { '': latest } } }
 }
 
-/** An add makes a new dot; a remove deletes the dots that it has observed (RR-7506, section 3.3.5). */
+/**
+ * Observed-remove set. An add creates a new dot, and a remove deletes only the dots that it has observed, so an add wins
+ * over a concurrent remove (RR-7506, section 3.3.5).
+ */
 const orSet: DataType = {
   change(state, { f, id, value = null }, { bug, nextDot }) {
     if (f === 'add') return { state: dotsDelta({ [nextDot()]: { id, value } }) }
@@ -99,7 +102,7 @@ const orSet: DataType = {
   read: (state) => [...new Set(presentIn(state).map(([, { value }]) => value))],
 }
 
-/** A write removes the writes that it has observed (RR-7506, section 3.2.2). */
+/** Multi-value register. A write replaces the writes that it has observed; concurrent ones survive (RR-7506, section 3.2.2). */
 const mvRegister: DataType = {
   change(state, { id, value = null }, { nextDot }) {
     const observed = presentIn(state)

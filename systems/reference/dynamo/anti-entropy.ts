@@ -1,7 +1,7 @@
 /**
- * How replicas that have missed writes catch up (Dynamo, sections 4.6 and 4.7). Hinted handoff gives hinted writes to
- * their homes. Anti-entropy: from time to time two replicas compare all objects that both should have. They exchange
- * the versions of all keys instead of a Merkle tree of them, which finds the same differences.
+ * Repairs replicas that have missed writes (Dynamo, sections 4.6 and 4.7). Hinted handoff delivers hinted writes to their
+ * home replicas. In anti-entropy, two replicas periodically compare the objects that both should have. They exchange the
+ * version of every key rather than a Merkle tree, which finds the same differences but costs one entry per key.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import type { QuorumCalls } from '../shared/quorum-calls.ts'
@@ -19,9 +19,9 @@ type Tags = Readonly<Record<string, string>>
 type Hint = readonly [key: string, stored: Stored]
 
 export interface ExchangeOptions {
-  /** Gives up after this time; absent: never. */
+  /** No timeout if absent. */
   readonly timeoutMs?: number
-  /** Whether the other node also sends hinted writes; for a node that has lost its disk. */
+  /** Whether the peer also sends its hinted writes. A node that has lost its disk sets this. */
   readonly withHints?: boolean
 }
 
@@ -48,7 +48,7 @@ export class AntiEntropy {
     })
   }
 
-  /** Exchanges with another node what either lacks; calls back when both have it safe. */
+  /** Exchanges differing objects with a peer, and calls back when they are durable on both nodes. */
   exchange(peer: string, then: () => void, options: ExchangeOptions = {}): void {
     const { withHints = false, ...timeout } = options
     this.calls.start({
@@ -69,7 +69,7 @@ export class AntiEntropy {
     })
   }
 
-  /** Answers a comparison: with the objects that the other node lacks, and the keys that this one does. */
+  /** Replies with the objects whose versions differ from the peer's, and the keys that this node wants in return. */
   receiveCompare({ src, body }: Message, reply: (body: Body) => void): void {
     const tags = body.tags as Tags
     const objects: Record<string, Stored> = {}
@@ -107,19 +107,19 @@ export class AntiEntropy {
     this.calls.start({ targets, body: () => body, quorum: targets.length, done, ...timeout })
   }
 
-  /** A node has lost its disk, and with it the hinted writes that it was given. */
+  /** Forgets which hinted writes a node was given, because it has lost its disk. */
   forgetHandedOver(node: string): void {
     this.handedOver.delete(node)
   }
 
-  /** Calls back when this node keeps no hinted writes any more. */
+  /** Calls back once this node has handed off all its hinted writes. */
   handOverAll(then: () => void): void {
     this.handOverHints()
     if (this.replica.hinted.size === 0) then()
     else this.world.after(TIMEOUT_MS, () => this.handOverAll(then))
   }
 
-  /** Gives hinted writes to their homes, and drops those that every home has. */
+  /** Sends hinted writes to their home replicas, and drops a hint once all of them have it. */
   private handOverHints(): void {
     const hints = [...this.replica.hinted]
     this.dropHandedOver(hints)

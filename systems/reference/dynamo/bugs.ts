@@ -1,4 +1,4 @@
-/** Mistakes that people make when they build or configure a quorum store. */
+/** Seeded bugs: mistakes that people make when they build or configure a quorum store. */
 export const bugs = {
   DY1: 'R = 1 and W = 2 of N = 3: a read and a write need not overlap',
   DY2: 'a read answers without waiting for read repair',

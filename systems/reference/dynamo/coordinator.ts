@@ -1,8 +1,16 @@
 /**
- * The coordinator of a request: the node that the client talks to. Registers and the cells of sets use strict quorums,
- * R + W > N. Writes read the last stamp first, and reads repair replicas before they answer, which makes both
- * linearizable (Attiya, Bar-Noy and Dolev 1995). Carts use a sloppy quorum with hinted handoff and are always writable
- * (Dynamo, sections 2.3 and 4.6); concurrent writes become siblings, which the next write or read merges.
+ * Coordinates a client's request on the node that received it.
+ *
+ * Registers and set elements use strict quorums (R + W > N). A write first reads the latest stamp from R replicas, then
+ * stores its value with a higher stamp on W. A read fetches from R replicas, and makes sure that W have the latest version
+ * before it answers. This makes them linearizable, at a cost of two round trips per write and one or two per read (ABD:
+ * Attiya, Bar-Noy and Dolev 1995).
+ *
+ * Example: a write has reached only replica a. A read from a and b sees the new value, and copies it to a second replica
+ * before it answers. Any later read quorum then includes a replica with that value.
+ *
+ * Carts use a sloppy quorum with hinted handoff, so they stay writable when their home replicas are down (Dynamo, sections
+ * 2.3 and 4.6). Concurrent writes become siblings, which the next write or read merges.
  */
 import type { Body, Json, Message, World } from '../../../harness/index.ts'
 import type { QuorumCall, QuorumCalls } from '../shared/quorum-calls.ts'
@@ -11,23 +19,23 @@ import type { Bug } from './bugs.ts'
 import type { Ring } from './ring.ts'
 import { dominates, merge, mergeClocks, type Objects, type Stored, tagOf } from './versions.ts'
 
-/** Of N = 3. */
+/** Read and write quorums, out of N = 3 replicas. */
 const R = 2
 const W = 2
 const TIMEOUT_MS = 1900
-/** How long a write to a cart waits for the present versions, ms. */
+/** How long a write to a cart waits for the current versions, ms. */
 const CART_READ_MS = 100
 
 export interface CoordinatorOptions {
   readonly bug: Bug | 'none'
-  /** Names this run of the node in stamps and clocks. */
+  /** Identifies this process in stamps and vector clocks. */
   readonly actor: string
 }
 
 export class Coordinator {
-  /** The count of the last stamp that it gave. */
+  /** The counter of the last stamp that this coordinator issued. */
   private lastCount = 0
-  /** Its own writes to carts, which its later writes must include, whatever the replicas answer. */
+  /** This coordinator's last write to each cart. Its next write must include it, even if the replicas do not return it. */
   private readonly carts = new Map<string, Stored>()
   private readonly has = (bug: Bug): boolean => this.options.bug === bug
 
@@ -93,7 +101,7 @@ export class Coordinator {
     })
   }
 
-  /** Calls back when W homes have the latest versions. */
+  /** Calls back once W home replicas have the latest versions. */
   private readRepair(
     message: Message,
     key: string,
@@ -136,7 +144,7 @@ export class Coordinator {
     })
   }
 
-  /** A version that replaces all of these, with one more item. */
+  /** Builds a version that supersedes all known siblings and adds one item. */
   private withItem(known: readonly (Stored | undefined)[], item: Json): Stored {
     const siblings = known.flatMap((one) => (one?.kind === 'siblings' ? one.siblings : []))
     const items = new Set(siblings.flatMap(({ value }) => value as readonly Json[]))
@@ -146,7 +154,7 @@ export class Coordinator {
     return { kind: 'siblings', siblings: [{ clock: next, value: [...items, item] }] }
   }
 
-  /** Stores a cart at the first nodes of its preference list that are not away (section 4.6). */
+  /** Stores a cart on the first reachable nodes of its preference list (section 4.6). */
   private storeCart(message: Message, key: string, cart: Stored): void {
     const store = { type: 'store', objects: { [key]: cart } }
     const hint = { type: 'hint', key, object: cart }
@@ -177,7 +185,7 @@ export class Coordinator {
   }
 }
 
-/** What replicas have answered to `fetch`, by node. */
+/** Replies to `fetch`, by node. */
 type Replies = ReadonlyMap<string, Body>
 
 const mergeReplies = (replies: Replies): Objects => {

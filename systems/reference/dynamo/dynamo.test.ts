@@ -6,7 +6,7 @@ import { Replica } from './replica.ts'
 import { Ring } from './ring.ts'
 import { dominates, merge, type Stored } from './versions.ts'
 
-/** Long enough for a few faults, s. */
+/** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 6
 
 const target = targetsOf('dynamo', TIME_LIMIT_S)
@@ -52,7 +52,7 @@ describe('versions', () => {
   })
 })
 
-test('a partition has three homes, and all its keys have the same ones', () => {
+test('all keys of a partition share the same three home replicas', () => {
   const ring = new Ring(['n1', 'n2', 'n3', 'n4', 'n5'])
   expect(ring.homes('cells/0/17')).toHaveLength(3)
   expect(ring.homes('cells/0/17')).toEqual(ring.homes('cells/0'))
@@ -61,7 +61,7 @@ test('a partition has three homes, and all its keys have the same ones', () => {
   ])
 })
 
-test('a restarted replica answers no read before its objects are safe on disk', () => {
+test('a restarted replica answers no read before its objects are durable', () => {
   const stored: Stored = { kind: 'latest', stamp: [1, 'a'], value: 7 }
   const syncs: (() => void)[] = []
   const storage = {

@@ -1,7 +1,7 @@
 /**
- * A node of a Dynamo-style store (DeCandia and others, "Dynamo: Amazon's Highly Available Key-value Store", SOSP
- * 2007). A node with an empty disk may have lost writes that it had acknowledged. So it takes part in reads only when
- * every other node has handed over its hinted writes, and it has fetched all objects from each of them.
+ * A node of a Dynamo-style store (DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007). A node
+ * with an empty disk may have lost writes that it had acknowledged. So it takes part in reads only when every other node
+ * has handed over its hinted writes, and it has fetched all objects from each of them.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { AtMostOnce } from '../shared/connection.ts'
@@ -25,7 +25,7 @@ export class DynamoNode implements Program {
   private readonly atMostOnce: AtMostOnce
   private readonly incarnation: string
   private isMember: boolean
-  /** Nodes that join, by their incarnation, and whether this node is ready for them. */
+  /** For each joining incarnation, whether this node has finished preparing for it. */
   private readonly joining = new Map<string, 'preparing' | 'ready'>()
 
   constructor(
@@ -95,7 +95,7 @@ export class DynamoNode implements Program {
     })
   }
 
-  /** A node begins a new incarnation: the others must have what it had stored for them. */
+  /** Handles a join request. The joiner has lost its copies, so this node first syncs with the remaining nodes. */
   private receiveJoin({ src, body }: Message, answer: (body: Body) => void): void {
     const incarnation = body.incarnation as string
     const progress = this.joining.get(incarnation)
@@ -104,7 +104,7 @@ export class DynamoNode implements Program {
       this.calls.noteIncarnation(src, incarnation, () => this.prepareFor(src, incarnation))
   }
 
-  /** The node asks again until this one is ready. */
+  /** Syncs with the other peers and hands off all hinted writes. The joiner retries its request until this is done. */
   private prepareFor(src: string, incarnation: string): void {
     if (this.joining.has(incarnation)) return
     this.antiEntropy.forgetHandedOver(src)

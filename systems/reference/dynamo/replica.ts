@@ -1,6 +1,6 @@
 /**
- * What one node stores: the objects of its partitions, and hinted writes that it keeps for homes that are away (hinted
- * handoff: Dynamo, section 4.6). It tells others only of what is safe on its disk.
+ * One node's storage: the objects of its partitions, and the hinted writes that it holds for unreachable home replicas
+ * (hinted handoff: Dynamo, section 4.6). Reads and acknowledgements cover only durable data.
  */
 import type { Storage, World } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
@@ -14,7 +14,7 @@ import {
   tagOf,
 } from './versions.ts'
 
-/** Tombstones are kept for longer than any node is away, ms. */
+/** Tombstones are kept for longer than any node stays unreachable, ms. */
 const TOMBSTONE_MS = 3_600_000
 /** DY6 keeps them for this time, ms. */
 const SHORT_TOMBSTONE_MS = 300
@@ -22,11 +22,11 @@ const SHORT_TOMBSTONE_MS = 300
 export class Replica {
   private readonly objects: ObjectFile
   private readonly hints: ObjectFile
-  /** The objects as they would come back after a power failure. */
+  /** The durable version of each object, which would survive a power failure. */
   private readonly safe = new Map<string, Stored>()
-  /** Written since the last sync began. */
+  /** Objects written since the last sync began. */
   private unsynced: Map<string, Stored>
-  /** Written before syncs that are under way. */
+  /** The objects of each sync in flight. */
   private syncing: ReadonlyMap<string, Stored>[] = []
   private syncs = 0
   private isLoaded = false
@@ -41,7 +41,7 @@ export class Replica {
     this.objects = new ObjectFile(world.storage, 'object')
     this.hints = new ObjectFile(world.storage, 'hint')
     for (const [key, stored] of this.objects.all) this.expireTombstone(key, stored)
-    // Writes of an earlier run may not be safe yet.
+    // Writes from before a restart may not be durable yet.
     this.unsynced = new Map(this.objects.all)
     this.objects.isDirty = true
     this.sync(() => {
@@ -50,13 +50,13 @@ export class Replica {
     })
   }
 
-  /** Calls back when everything from earlier runs is safe: before that, reads would miss it. */
+  /** Calls back once the data from before the restart is durable. Until then, reads would miss it. */
   whenLoaded(then: () => void): void {
     if (this.isLoaded) then()
     else this.awaitingLoad.push(then)
   }
 
-  /** Reads a key, or all keys of a partition; only what is safe on disk. */
+  /** Reads the durable version of a key, or of all keys of a partition. */
   read(key: string): Objects {
     const single = this.safe.get(key)
     if (single !== undefined) return { [key]: single }
@@ -70,12 +70,12 @@ export class Replica {
     return this.objects.all
   }
 
-  /** Objects that it keeps for others. */
+  /** Hinted writes held for other nodes. */
   get hinted(): ReadonlyMap<string, Stored> {
     return this.hints.all
   }
 
-  /** Merges objects in, and calls back when they are safe. */
+  /** Merges objects in, and calls back when they are durable. */
   put(objects: Objects, then: () => void): void {
     for (const [key, stored] of Object.entries(objects))
       if (this.merge(this.objects, key, stored, true)) {
@@ -85,18 +85,18 @@ export class Replica {
     this.sync(then)
   }
 
-  /** Keeps an object for homes that are away, and calls back when it is safe. */
+  /** Stores a hinted write, and calls back when it is durable. */
   putHint(key: string, stored: Stored, then: () => void): void {
     this.merge(this.hints, key, stored, this.bug !== 'DY3')
     this.sync(then)
   }
 
-  /** All homes have this version. */
+  /** Drops a hint that all home replicas have received, unless it has changed since. */
   dropHint(key: string, stored: Stored): void {
     if (tagOf(this.hinted.get(key)) === tagOf(stored)) this.hints.drop(key)
   }
 
-  /** Calls back when everything written so far is safe. */
+  /** Calls back when everything written so far is durable. */
   sync(then: () => void): void {
     if (!this.objects.isDirty && !this.hints.isDirty && this.syncs === 0) {
       then()
@@ -105,7 +105,7 @@ export class Replica {
     this.objects.isDirty = false
     this.hints.isDirty = false
     this.syncs++
-    // A sync covers what earlier ones cover, too, and may end before them.
+    // A sync also covers the writes of earlier syncs, and may finish before them.
     this.syncing.push(this.unsynced)
     const covered = [...this.syncing]
     this.unsynced = new Map()
@@ -138,10 +138,10 @@ export class Replica {
   }
 }
 
-/** Objects on disk: a value for each, and a log of all keys that there ever were. */
+/** Stores each object under its own name, plus a log of all keys ever written, to find them after a restart. */
 class ObjectFile {
   readonly all = new Map<string, Stored>()
-  /** Whether something was written that no sync covers. */
+  /** Whether there are writes since the last sync began. */
   isDirty = false
   private readonly keys: Set<string>
 

@@ -1,11 +1,11 @@
 /**
- * Which nodes keep an object (Dynamo, sections 4.2 and 4.3). The nodes form a ring. The preference list of a partition
- * starts at the place that its name hashes to: the first N nodes are its homes, the others take over for them.
+ * Maps keys to nodes (Dynamo, sections 4.2 and 4.3). The nodes form a ring, and a partition's preference list starts at
+ * the node that its name hashes to. The first N nodes are its home replicas ("homes"), and the rest are fallbacks.
  */
 
 import { fnv1a } from '../shared/world.ts'
 
-/** How many nodes keep a partition. */
+/** The replication factor. */
 const N = 3
 
 export class Ring {
@@ -17,7 +17,7 @@ export class Ring {
     return this.preferenceList(key).slice(0, N)
   }
 
-  /** The nodes that take over for homes that are away, in order. */
+  /** The nodes that stand in for unreachable home replicas, in order. */
   fallbacks(key: string): readonly string[] {
     return this.preferenceList(key).slice(N)
   }
@@ -27,7 +27,7 @@ export class Ring {
   }
 
   private preferenceList(key: string): readonly string[] {
-    // `cells/0` of `cells/0/17`.
+    // The partition of `cells/0/17` is `cells/0`.
     const partition = key.split('/', 2).join('/')
     const known = this.preferenceLists.get(partition)
     if (known !== undefined) return known

@@ -1,8 +1,8 @@
 /**
- * Versions of objects, and which of two replaces the other. Registers and cells keep the `latest` value by its stamp.
- * Carts keep `siblings` (Dynamo, section 4.4): each has a vector clock, and is dropped only when another clock includes
- * everything in its own. A merge is commutative, associative and idempotent, so replicas that have exchanged all
- * versions agree.
+ * Object versions, and how they merge. Registers and set elements keep the `latest` value by stamp. Carts keep `siblings`
+ * (Dynamo, section 4.4): each has a vector clock, and is dropped only when another clock dominates it. For example, {a: 1}
+ * and {b: 1} are concurrent and both survive, until {a: 1, b: 1, c: 1} replaces them. A merge is commutative, associative
+ * and idempotent, so replicas that have exchanged all versions agree.
  */
 import type { Json } from '../../../harness/index.ts'
 
@@ -41,7 +41,7 @@ export const merge = (a: Stored | undefined, b: Stored, supersedes: Supersedes):
 const compareStamps = ({ stamp: a }: { stamp: Stamp }, { stamp: b }: { stamp: Stamp }): number =>
   a[0] - b[0] || (a[1] < b[1] ? -1 : a[1] > b[1] ? 1 : 0)
 
-/** Equal for equal versions of one object. */
+/** A string that identifies a version of an object, so that replicas can compare versions without values. */
 export const tagOf = (stored: Stored | undefined): string => {
   if (stored === undefined) return ''
   if (stored.kind === 'latest') return stored.stamp.join()

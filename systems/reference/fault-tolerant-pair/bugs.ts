@@ -1,4 +1,4 @@
-/** Mistakes that people make when they build fault-tolerant virtual machines. */
+/** Seeded bugs: mistakes that people make when they build fault-tolerant virtual machines. */
 export const bugs = {
   FT1: 'the primary answers before its backup has acknowledged the input, which violates the output rule',
   FT2: 'a host that no longer hears from the other goes live without the test-and-set',

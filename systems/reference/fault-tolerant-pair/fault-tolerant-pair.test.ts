@@ -12,7 +12,7 @@ import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { Bug } from './bugs.ts'
 import { SharedStorage } from './shared-storage.ts'
 
-/** Long enough for a few faults, s. */
+/** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = targetsOf('fault-tolerant-pair', TIME_LIMIT_S)
@@ -22,7 +22,7 @@ describe('the correct build', () => {
     expect(await complaints(target({}), 20)).toEqual([])
   }, 60_000)
 
-  test('loses nothing when a snapshot replaces inputs', async () => {
+  test('loses no writes when snapshots compact the log', async () => {
     const faults = ['kill', 'lose-unsynced', 'partition', 'pause']
     for (let seed = 1; seed <= 10; seed++) {
       const { outcome } = await playSeed(
@@ -33,7 +33,7 @@ describe('the correct build', () => {
     }
   }, 60_000)
 
-  test('serves alone while one host is down, and has a backup again afterwards', async () => {
+  test('keeps serving while the two hosts are killed in turn', async () => {
     const episodes: readonly PlannedEpisode[] = ['n1', 'n2', 'n1'].map((target, nth) => {
       return { at: 1 + nth * 1.5, for: 1, fault: 'kill', plan: { targets: [target] } }
     })
@@ -45,7 +45,7 @@ describe('the correct build', () => {
     })
     expect(outcome).toBe('valid')
     const added = [...simulated.history].filter(({ f, type }) => f === 'add' && type === 'ok')
-    // Each host's end costs no more than it takes to notice.
+    // Each kill should interrupt service only until the other host detects it.
     expect(added.length).toBeGreaterThan(300)
   })
 })
@@ -55,7 +55,7 @@ describe('a seeded bug', () => {
   const disorder = ['nonlinearizable', 'stale-read']
 
   test.for(['none', 'FT5'])(
-    '%s: the shared storage starts anew while a host is away',
+    '%s: restarting the shared storage while a host is down causes a violation only with FT5',
     async (bug) => {
       const kill = (target: string, at: number, seconds: number): PlannedEpisode => {
         return { at, for: seconds, fault: 'kill', plan: { targets: [target] } }
@@ -70,7 +70,7 @@ describe('a seeded bug', () => {
 })
 
 describe('the shared storage', () => {
-  test('lets the first host that asks win each pair, also after a restart', () => {
+  test('awards each pair to the first host that asks, and forgets that on restart only with FT5', () => {
     const disk = new SimDisk()
     const start = (bug: Bug | 'none') => {
       const sent: Body[] = []

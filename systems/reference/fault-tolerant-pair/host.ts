@@ -1,8 +1,13 @@
 /**
- * A host that runs a virtual machine, as one of a pair ("The Design of a Practical System for Fault-Tolerant Virtual
- * Machines", Scales, Nelson and Venkitachalam 2010, section 2). The virtual machine here is the store with locks, and
- * the log contains its inputs and random choices. Unlike in the paper, a host keeps its log on disk and continues in
- * its role after a restart.
+ * One of two hosts that run a fault-tolerant virtual machine (Scales, Nelson and Venkitachalam, "The Design of a Practical
+ * System for Fault-Tolerant Virtual Machines", 2010, section 2). The virtual machine here is the store with locks.
+ *
+ * The primary logs its inputs and random choices, and the backup replays them. By the output rule, the primary answers a
+ * client only once the backup has the input, which costs one round trip between the hosts. When a host stops hearing from
+ * the other, it tries a test-and-set on the shared storage. This prevents split brain: if a partition separates the hosts,
+ * both try, the winner continues alone, and the loser halts until it becomes the new backup.
+ *
+ * Unlike in the paper, a host keeps its log on disk and resumes its role after a restart.
  */
 
 import type { Message, Program, World } from '../../../harness/index.ts'
@@ -18,7 +23,7 @@ import type { Assignment, Clone, Input, LogMessage, Winner } from './messages.ts
 export interface HostOptions extends LogOptions<Bug> {
   readonly otherHost: string
   readonly sharedStorage: string
-  /** What this host is when it starts for the first time. */
+  /** This host's role on its first start. */
   readonly first: Assignment
 }
 
@@ -29,17 +34,17 @@ const BATCH = 64
 
 export class Host implements Program {
   private assignment: Assignment
-  /** What it becomes once that is safe on disk. */
+  /** The next assignment, which takes effect once it is durable. */
   private next: Assignment | undefined
   private readonly vm = new StoreWithLocks()
   private readonly machine: LoggedMachine<Input, Result>
   private readonly leases: LockLeases
   private readonly detector: FailureDetector
-  /** Primary: the last input that the backup has; undefined until it has the state. */
+  /** On the primary, the last input that the backup has acknowledged. Undefined until the backup has the state. */
   private mirrored: number | undefined
-  /** Whether it has asked for the test-and-set of this pair, and so must get an answer. */
+  /** Whether this host has requested the test-and-set for this pair. If so, it retries until it learns the winner. */
   private hasAskedStorage = false
-  /** Answers to clients that wait for the output rule, by the input behind them. */
+  /** Replies held back by the output rule, keyed by the log index of their input. */
   private readonly outputs = new Map<
     number,
     { readonly client: Message; readonly result: Result }
@@ -129,7 +134,7 @@ export class Host implements Program {
     })
   }
 
-  /** The output rule (section 2.2): the backup must have the input behind an output. */
+  /** The output rule (section 2.2): an output is released only once the backup has the input that caused it. */
   private releaseOutputs(): void {
     if (!this.isLive) return
     const { synced, applied } = this.machine
@@ -143,13 +148,13 @@ export class Host implements Program {
     if (isAlone || this.mirrored === applied) this.machine.compact(this.options.snapshotAfter)
   }
 
-  /** What clients wait for, the other host answers, if any. */
+  /** Tells waiting clients that their outcome is unknown: the other host may or may not have their inputs. */
   private giveUpOutputs(): void {
     for (const { client } of this.outputs.values()) replyUnknown(this.world, client)
     this.outputs.clear()
   }
 
-  /** Sends the backup what it lacks, but only what is safe on this host's own disk. */
+  /** Sends the backup the state or the inputs that it lacks, but only those that are durable on this host. */
   private mirror(): void {
     const { mirrored, machine } = this
     const { pair } = this.assignment
@@ -162,7 +167,7 @@ export class Host implements Program {
     this.world.send(this.options.otherHost, { type: 'log', pair, prevIndex: mirrored, inputs })
   }
 
-  /** Sends a message when the log is safe on disk, if this host is still what it was. */
+  /** Sends a message once the log is durable, unless this host's pair or role has changed by then. */
   private sendSafely(role: Assignment['role'], body: Message['body']): void {
     const { pair } = this.assignment
     this.world.storage.sync(() => {
@@ -250,7 +255,7 @@ export class Host implements Program {
     })
   }
 
-  /** Acts in a new role once that is safe on disk. A host that halts does so at once. */
+  /** Acts in a new role once that is durable. A host that halts does so at once. */
   private become(assignment: Assignment, then: () => void): void {
     const { pair, role } = assignment
     if (this.next?.pair === pair && this.next.role === role) return

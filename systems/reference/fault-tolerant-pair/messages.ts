@@ -1,16 +1,14 @@
-/** What the hosts and the shared storage send each other. */
+/** Messages between the hosts and the shared storage. */
 import type { LockOrStoreRequest } from '../shared/locks.ts'
 
-/**
- * A log entry: an input of the virtual machine, with the random choice that does not follow from the machine's state.
- */
+/** A log entry: an input of the virtual machine, and the nondeterministic choice made while executing it. */
 export interface Input {
   readonly request: LockOrStoreRequest
   /** In [0, 1): which of the waiting clients gets a lock that becomes free. */
   readonly choice: number
 }
 
-/** What a host is. Every new backup begins a new pair, and pairs are numbered. */
+/** A host's role. Each new backup starts a new pair, with the next number. */
 export interface Assignment {
   readonly pair: number
   /** `alone` has won the test-and-set of its pair, `halted` has lost it. */

@@ -1,4 +1,4 @@
-/** Mistakes that people make when they build Frangipani. */
+/** Seeded bugs: mistakes that people make when they build Frangipani. */
 export const bugs = {
   FR1: 'recovery replays a log without looking at the version numbers of the blocks, and so undoes newer updates',
   FR2: 'a server releases a lock before it has written its dirty block',

@@ -16,7 +16,7 @@ import { type Action, LEASE_MS, type Mode, type Result } from './shared-state.ts
 type Block = { readonly version: number; readonly data: Json }
 type LogRecord = { readonly sequence: number; readonly blocks: Readonly<Record<string, Block>> }
 
-/** The log is a circular buffer of so many records. */
+/** The number of records in the circular log. */
 const LOG_RECORDS = 8
 export const RENEW_MS = 150
 
@@ -34,7 +34,7 @@ export class Cache {
   private commands = 0
   private records = 0
   renewedAt = Number.NEGATIVE_INFINITY
-  /** The lock service has something to say. */
+  /** Set when the lock service has sent a wake-up, so the server must contact it. */
   isCalled = false
 
   constructor(
@@ -108,7 +108,7 @@ export class Cache {
     this.pinned.add(lock)
     const held = this.blocks.get(lock)?.mode
     if (held === mode || held === 'write') return
-    // A new request replaces a read lock.
+    // To upgrade, the server gives up its read lock, so the cached block may become stale.
     this.blocks.delete(lock)
     yield* this.send({ f: 'acquire', lock, mode })
     for (yield* this.doDuties(); this.last!.isWaiting; yield* this.doDuties())
@@ -130,7 +130,7 @@ export class Cache {
       ]),
     )
     const sequence = this.records++
-    // The oldest records are about to be overwritten.
+    // Flush dirty blocks before the log wraps around and overwrites their records.
     if (sequence % LOG_RECORDS === 0)
       for (const address of this.blocks.keys()) yield* this.flush(address)
     if (this.bug !== 'FR5')
@@ -159,7 +159,10 @@ export class Cache {
     this.blocks.delete(lock)
   }
 
-  /** Needs no locks: if a block is older than its record, the dead server still holds its lock. */
+  /**
+   * Replays a dead server's log. This needs no locks: if a block is older than its record, the dead server still holds its
+   * lock.
+   */
   private *recover(dead: string): Task {
     this.world.log(`replays the log of ${dead}`)
     const addresses = Array.from({ length: LOG_RECORDS }, (_, slot) => `log/${dead}/${slot}`)

@@ -1,4 +1,7 @@
-/** A file server. It keeps nothing on its own disk and never talks to other file servers: cache.ts has the rules that make this safe. */
+/**
+ * A file server. It keeps nothing on its own disk and never talks to other file servers: cache.ts has the rules that make
+ * this safe.
+ */
 import type { Body, Json, Message, Program, World } from '../../../harness/index.ts'
 import { AtMostOnce } from '../shared/connection.ts'
 import { ServiceClient } from '../shared/replicated-service.ts'
@@ -14,7 +17,7 @@ type Entries = Readonly<Record<string, number>> | null
 
 /** The directories of each volume. */
 const DIRECTORIES = ['a', 'b']
-/** A request that has waited so long is refused, ms. */
+/** A request is refused after waiting this long in the queue, ms. */
 const PATIENCE_MS = 1500
 
 export class FileServer implements Program {

@@ -32,7 +32,8 @@ export class PetalServer implements Program {
 
   private *execute(command: Command): Task<Answer> {
     const result = yield* this.service.execute(command)
-    // Only a hint: each answer repeats what a server must do. A lease's name begins with its server's.
+    // The wake-up is only a hint, because every reply repeats a server's duties. A lease's name starts with its server's
+    // name.
     for (const lease of this.shared.listConcerned(command))
       this.world.send(lease.split('.')[0]!, { type: 'Wake' })
     return result

@@ -1,6 +1,7 @@
 /**
- * The two services below the file servers: Petal, a virtual disk that writes single blocks atomically, and the lock service
- * (section 6). One Raft group replicates both, so Petal can reject writes under an expired lease, as the end of section 6 proposes.
+ * The two services below the file servers: Petal, a virtual disk that writes single blocks atomically, and the lock
+ * service (section 6). One Raft group replicates both, so Petal can reject writes under an expired lease, as the end of
+ * section 6 proposes.
  */
 import type { Json } from '../../../harness/index.ts'
 import type { StateMachine } from '../shared/logged-machine.ts'
@@ -18,17 +19,17 @@ export type Action =
   | { readonly f: 'write'; readonly address: string; readonly content: Json }
   | { readonly f: 'recovered'; readonly dead: string }
 
-/** Each command renews its lease. A lease has one command under way at a time, and their numbers increase. */
+/** Each command renews its lease. A lease has one command in flight at a time, and their numbers increase. */
 export type Command = Action & { readonly lease: string; readonly number: number }
 
 export interface Result {
   readonly isExpired: boolean
   readonly contents: readonly Json[]
-  /** Whether it still waits for a lock. */
+  /** Whether the caller is still waiting for a lock. */
   readonly isWaiting: boolean
-  /** Locks that it must release, because others wait for them. */
+  /** Locks that the caller must release, because other servers are waiting for them. */
   readonly revoked: readonly string[]
-  /** An expired lease whose log it must replay. */
+  /** An expired lease whose log the caller must replay. */
   readonly recover: string | null
 }
 
@@ -40,13 +41,13 @@ interface Claim {
 interface State {
   readonly disk: Record<string, Json>
   readonly leases: Record<string, { number: number; state: 'live' | 'expired' | 'recovered' }>
-  /** The holders of each lock, followed by those who wait for it. */
+  /** Each lock's queue: the holders, followed by the waiters. */
   readonly locks: Record<string, readonly Claim[]>
-  /** The locks for which a lease waits. */
+  /** The locks that have waiters. */
   contended: readonly string[]
 }
 
-/** Many readers or one writer, in the order of their requests. */
+/** Whether the claim at this queue position holds the lock: one writer or many readers, first come, first served. */
 const holds = (queue: readonly Claim[], place: number): boolean =>
   place === 0 || queue.slice(0, place + 1).every(({ mode }) => mode === 'read')
 
@@ -116,7 +117,7 @@ export class SharedState implements StateMachine<Command, Result> {
     return { isWaiting, revoked, recover: oldest('live') === lease ? oldest('expired') : null }
   }
 
-  /** The leases that have something to do after a command: to release a lock, or to take it. */
+  /** The other leases to wake after a command: the lock's holders, which have just got it or may have to release it. */
   listConcerned(command: Command): readonly string[] {
     const queue = ('lock' in command && this.state.locks[command.lock]) || []
     return queue.flatMap(({ lease }, place) =>

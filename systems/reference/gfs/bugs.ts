@@ -1,4 +1,4 @@
-/** Mistakes that people make when they build the Google File System. */
+/** Seeded bugs: mistakes that people make when they build the Google File System. */
 export const bugs = {
   GF1: 'nobody checks the chunk version of a replica that comes back, so it serves stale data',
   GF2: 'the master grants a new lease before the old one has expired, and the old primary ignores its expiry',

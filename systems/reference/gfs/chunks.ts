@@ -1,6 +1,6 @@
 /**
- * What the master, the chunkservers and the clients agree on. Section numbers in this folder are those of Ghemawat, Gobioff and
- * Leung, "The Google File System", 2003.
+ * Definitions shared by the master, the chunkservers and the clients. Section numbers in this folder are those of
+ * Ghemawat, Gobioff and Leung, "The Google File System", 2003.
  */
 import type { Bug } from './bugs.ts'
 
@@ -20,7 +20,7 @@ export const isStrict = ({ bug, variant }: Readonly<Record<keyof GfsOptions, str
 
 export type Cells = readonly (number | null)[]
 
-/** What the master tells a client about a chunk. Version 0: it was never written. */
+/** The master's description of a chunk. Version 0 means that the chunk was never written. */
 export interface Location {
   readonly handle: number
   readonly version: number

@@ -20,7 +20,7 @@ import {
   type MutationRequest,
 } from './chunks.ts'
 
-/** What a primary knows about one version of a chunk. */
+/** A primary's state for one version of a chunk. */
 interface Primacy {
   readonly order: Mutex
   /** Each client's last attempt. A late copy of an earlier one must not undo later mutations. */
@@ -28,7 +28,7 @@ interface Primacy {
   secondaries: readonly string[]
   until: number
   serial: number
-  /** A secondary has failed: the master must choose replicas again. */
+  /** Set when a mutation or a lease extension has failed. The master must then choose replicas again. */
   isGivenUp: boolean
 }
 
@@ -175,7 +175,7 @@ export class Chunkserver implements Program {
     return this.primacies.get(name)!
   }
 
-  /** A lease counts from the moment when it was requested, so it ends here before it ends at the master. */
+  /** The primary measures its lease from when it sent the request, so the lease expires here before it does at the master. */
   private *holdsLease(request: MutationRequest): Task<boolean> {
     const { handle, version } = request
     const primacy = this.primacyOf(request)

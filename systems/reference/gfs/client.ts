@@ -3,7 +3,7 @@ import type { Client, ClientContext, FileCall } from '../../../harness/index.ts'
 import { Connections } from '../shared/client.ts'
 import { type Cells, CHUNK_CELLS, isStrict, LEASE_MS, type Location, MASTER } from './chunks.ts'
 
-/** For so long a client may read from a replica that has become stale (section 2.7.1), ms. */
+/** How long chunk locations are cached, and thus how long a client may read from a stale replica (section 2.7.1), ms. */
 export const CACHE_MS = 400
 
 type Located = Location & { readonly index: number }
@@ -54,7 +54,7 @@ export class GfsClient implements Client<FileCall> {
     }
   }
 
-  /** A write across a boundary of chunks is two mutations, which other clients' writes may come between. */
+  /** A write that crosses a chunk boundary becomes two mutations, and other clients' writes may land between them. */
   private async write(file: string, data: Cells, from: number, signal: AbortSignal): Promise<void> {
     const offset = from % CHUNK_CELLS
     const part = data.slice(0, CHUNK_CELLS - offset)
@@ -83,7 +83,7 @@ export class GfsClient implements Client<FileCall> {
     )
   }
 
-  /** Repeats a request to a chunk's primary. After each failure, it asks the master again. */
+  /** Retries a request to a chunk's primary, and asks the master for the primary again after each failure. */
   private atPrimary<T>(
     file: string,
     index: number,

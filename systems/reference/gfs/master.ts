@@ -20,13 +20,13 @@ interface ChunkRecord {
 
 interface Lease extends Location {
   until: number
-  /** The run of the primary that has taken it. After a restart, the primary has forgotten its serial numbers. */
+  /** The primary process that holds the lease. A restarted primary cannot extend it, because it has lost its serial numbers. */
   holder?: string
 }
 
 const REPLICAS = 3
 const CHECKPOINT_AFTER = 20
-/** A chunkserver without a heartbeat for so long counts as dead, ms. */
+/** A chunkserver counts as dead after this long without a heartbeat, ms. */
 const DEAD_MS = 400
 
 export class Master implements Program {
@@ -38,7 +38,7 @@ export class Master implements Program {
   private readonly grants = new Map<number, Mutex>()
   /** By chunkserver: its last heartbeat, and the versions of its chunks. */
   private readonly servers = new Map<string, { heardAt: number; readonly versions: number[] }>()
-  /** Until then, leases from before a restart may be valid. */
+  /** The time until which leases granted before a restart may still be valid. */
   private readonly unknownLeasesEnd: number
 
   constructor(
@@ -112,7 +112,7 @@ export class Master implements Program {
     return { secondaries: lease.replicas.slice(1) }
   }
 
-  /** Creates the chunk if it is new. `failed` is a version with which the client had no success. */
+  /** Creates the chunk if it is new. `failed` is the version at which the client's last request failed. */
   private findPrimary({ file, index, failed }: Body): Task<Answer> {
     const { handle } =
       this.chunks.find((chunk) => chunk.file === file && chunk.index === index) ??
@@ -154,7 +154,7 @@ export class Master implements Program {
     yield* tasks.sync()
     const replicas = yield* this.advanceVersion(chunk)
     if (replicas === undefined) return undefined
-    // A primary that has the new version has given up its lease. Any other one must be waited for.
+    // An old primary that accepted the new version has given up its lease. Otherwise, wait for that lease to expire.
     const until = Math.max(
       this.unknownLeasesEnd,
       replicas.includes(oldPrimary) ? 0 : (old?.until ?? 0),
@@ -166,8 +166,9 @@ export class Master implements Program {
   }
 
   /**
-   * Gives current replicas the new version, and clones the first for missing ones (section 4.3). If one does not answer, the
-   * version is not used: that replica may have it, and would miss mutations.
+   * Moves the up-to-date replicas to the new version, and replaces missing replicas with clones of the first (section
+   * 4.3). If a replica does not answer, the version is abandoned: that replica may have stored it, and would look current
+   * while it misses mutations.
    */
   private *advanceVersion(chunk: ChunkRecord): Task<Answer<readonly string[]>> {
     const { handle, version: least, tried: version } = chunk

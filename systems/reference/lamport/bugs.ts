@@ -1,4 +1,4 @@
-/** Mistakes that people make with Lamport clocks. */
+/** Seeded bugs: mistakes that people make with Lamport clocks. */
 export const bugs = {
   LC1: 'a node executes its own request before all nodes have acknowledged it',
   LC2: 'a clock does not advance when a message with a later time arrives',

@@ -1,15 +1,14 @@
 /**
- * What the paper takes for granted: messages from one node to another arrive once, and in the order in which they were
- * sent. Requests are numbered and sent again until they are acknowledged; those that arrive out of order are dropped.
- * An acknowledgement lists the requests that its sender has on disk. It belongs after all requests that its sender had
- * made before, and counts only when these have arrived.
+ * Reliable FIFO channels, which the paper assumes. Requests are numbered and retransmitted until they are acknowledged,
+ * and those that arrive out of order are dropped. An acknowledgement lists the requests that its sender has on disk. To
+ * preserve FIFO order, it counts only once all of its sender's earlier requests have arrived.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
 import type { Counts, Requests, Stamped } from './requests.ts'
 
-/** How often a node sends to the others, and sends again what they have not acknowledged, ms. */
+/** The interval between retransmissions of unacknowledged requests, ms. */
 const RESEND_MS = 40
 /** Requests that come within this time share a message, ms. */
 const GATHER_MS = 2
@@ -19,12 +18,12 @@ interface RequestsMessage {
   /** How many of the sender's requests come before these. */
   readonly after: number
   readonly requests: readonly Stamped[]
-  /** What the sender has on disk, including `made` requests of its own. */
+  /** The requests that the sender has on disk. `made` is the number of its own. */
   readonly acknowledged: Counts
   readonly made: number
 }
 
-/** How many of this node's requests another node was sent, and has. */
+/** How many of this node's requests have been sent to a peer, and how many the peer has acknowledged. */
 interface Progress {
   sent: number
   arrived: number
@@ -32,7 +31,7 @@ interface Progress {
 }
 
 export class Channels {
-  /** Node → what it has on disk, as far as this node knows. */
+  /** Node → the requests that it is known to have on disk. */
   private readonly acknowledged: Map<string, Counts>
   private readonly progress: Map<string, Progress>
   private isGathering = false
@@ -56,7 +55,7 @@ export class Channels {
     return true
   }
 
-  /** These requests are on this node's disk: tells the others, and sends them its own. */
+  /** Tells the peers that these requests are durable here, and sends them this node's new requests. */
   acknowledge(counts: Counts): void {
     this.noteAcknowledged(this.world.self, counts)
     if (this.isGathering) return
@@ -91,7 +90,7 @@ export class Channels {
     progress.sent += requests.length
   }
 
-  /** Starts again from what a node has when nothing has arrived there since the last time. */
+  /** If a peer has acknowledged nothing new since the last call, retransmits from its last acknowledged request. */
   private resend(): void {
     for (const [name, progress] of this.progress) {
       const { arrived, arrivedAtLastResend } = progress

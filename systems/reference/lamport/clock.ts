@@ -1,6 +1,6 @@
 /**
  * A logical clock, and the total order of requests that it gives ("Time, Clocks, and the Ordering of Events in a
- * Distributed System", Lamport 1978). It is kept on disk: a clock that goes back at a restart gives the same times
+ * Distributed System", Lamport 1978). It is kept on disk: a clock that goes back at a restart issues the same timestamps
  * twice, and orders later requests before earlier ones.
  */
 import type { Storage } from '../../../harness/index.ts'
@@ -24,7 +24,7 @@ export class LamportClock {
     return this.time
   }
 
-  /** Moves beyond the time of a message that has arrived (rule IR2). */
+  /** Advances to the time of an incoming message, so that the next tick is later than it (rule IR2). */
   witness(time: number): void {
     if (time > this.time && this.bug !== 'LC2') this.set(time)
   }

@@ -15,7 +15,7 @@ import { Channels } from './channels.ts'
 import { isBefore, LamportClock } from './clock.ts'
 import { Requests, type Stamped } from './requests.ts'
 
-/** Long enough for a few faults, s. */
+/** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = targetsOf('lamport', TIME_LIMIT_S)
@@ -25,7 +25,7 @@ describe('the correct build', () => {
     expect(await complaints(target({}), 20)).toEqual([])
   }, 60_000)
 
-  test('loses nothing when a snapshot replaces requests', async () => {
+  test('loses no writes when snapshots compact the log', async () => {
     const faults = ['kill', 'lose-unsynced', 'restart', 'crash-loop']
     for (let seed = 1; seed <= 10; seed++) {
       const { outcome } = await playSeed(
@@ -53,7 +53,7 @@ describe('a clock', () => {
       bug,
     )
 
-  test('is later than all times that it has seen, also after a restart', () => {
+  test('ticks past every time that it has seen, even after a restart (except with LC5)', () => {
     const disk = new SimDisk()
     const first = clock(disk)
     expect([first.tick(), first.tick()]).toEqual([1, 2])
@@ -66,7 +66,7 @@ describe('a clock', () => {
     expect(clock(forgetful, 'LC5').tick()).toBe(1)
   })
 
-  test('gives a total order', () => {
+  test('orders timestamps by time, and breaks ties by node', () => {
     expect(isBefore({ time: 1, node: 'n2' }, { time: 2, node: 'n1' })).toBe(true)
     expect(isBefore({ time: 2, node: 'n1' }, { time: 2, node: 'n2' })).toBe(true)
     expect(isBefore({ time: 2, node: 'n2' }, { time: 2, node: 'n1' })).toBe(false)
@@ -107,7 +107,7 @@ describe('a channel', () => {
     return { requests, channels, sent, passTime, take }
   }
 
-  test('takes each request once and in order', () => {
+  test('accepts each request once and in order', () => {
     const { requests, take } = node()
     const body = { acknowledged: { n1: 0, n2: 2 }, made: 2 }
     const [first, second] = [stamped(1, 'n2'), stamped(2, 'n2')]
@@ -126,7 +126,7 @@ describe('a channel', () => {
     }
   })
 
-  test('continues after what has arrived there, even if the other node’s requests have not arrived here', () => {
+  test('resumes after the peer’s last acknowledged request, even while the peer’s own requests are missing', () => {
     const { requests, channels, sent, passTime, take } = node()
     for (let time = 1; time <= 100; time++) requests.append(stamped(time, 'n1'))
     channels.acknowledge(requests.counts())
@@ -137,7 +137,7 @@ describe('a channel', () => {
     expect(sent).toContainEqual(expect.objectContaining(rest))
   })
 
-  test('sends lost requests again', () => {
+  test('retransmits unacknowledged requests', () => {
     const { requests, channels, sent, passTime } = node()
     requests.append(stamped(1, 'n1'))
     channels.acknowledge(requests.counts())

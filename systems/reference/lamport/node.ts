@@ -1,8 +1,14 @@
 /**
  * State machine replication as Lamport first described it ("Time, Clocks, and the Ordering of Events in a Distributed
- * System", 1978): every node executes all requests in the order of their timestamps, each when all nodes have
- * acknowledged it. There is no majority: while one node is down, all others wait. A node that has lost its disk cannot
- * come back, because no other knows which times it has given.
+ * System", 1978). Every node executes all requests in timestamp order, each one once all nodes have acknowledged it.
+ * Channels are FIFO, so no request with an earlier timestamp can still be in flight by then.
+ *
+ * Example: n1 and n2 each make a request at time 5. n2 cannot execute its own before n1 acknowledges it, and that
+ * acknowledgement follows n1's request. Both nodes break the tie by name and execute n1's request first.
+ *
+ * Cost: O(n²) messages per request before batching, because every node acknowledges to every other. There are no quorums,
+ * so all nodes wait while one is down. A node that has lost its disk cannot rejoin, because it no longer knows which
+ * timestamps it has issued.
  */
 
 import type { Message, Program, World } from '../../../harness/index.ts'
@@ -68,7 +74,7 @@ export class LamportNode implements Program {
     this.execute()
   }
 
-  /** Sends and acknowledges requests once they are safe on disk. */
+  /** Sends and acknowledges requests once they are durable. */
   private sync(): void {
     const counts = this.requests.counts()
     this.world.storage.sync(() => {
@@ -92,7 +98,7 @@ export class LamportNode implements Program {
       this.leases.startLeases()
       if (isOwn) this.waiting.answer(number, result)
     }
-    // A snapshot may replace only requests that no node needs any more.
+    // Compact only requests that no peer still needs from this node.
     const allHaveOwn = channels.isAcknowledged(self, requests.executedOf(self))
     if (requests.executedSinceSnapshot > this.options.snapshotAfter && allHaveOwn)
       requests.compact(machine.snapshot())

@@ -1,6 +1,6 @@
 /**
- * All requests that a node knows, on its disk: for each node the requests that it has made, in order, and how many of
- * them are executed. An executed request is on every node's disk, so a snapshot of the state may replace it.
+ * A node's durable request queue: each node's requests in order, and how many of them have been executed. An executed
+ * request is on every node's disk, so a snapshot of the state may replace it.
  */
 import type { Storage } from '../../../harness/index.ts'
 import type { LockOrStoreRequest } from '../shared/locks.ts'
@@ -12,7 +12,7 @@ export interface Stamped extends Timestamp {
   readonly request: LockOrStoreRequest
 }
 
-/** Node → a number of its first requests. */
+/** Node → the length of a prefix of its requests. */
 export type Counts = Readonly<Record<string, number>>
 
 /** `index` counts all requests that the state includes. */
@@ -67,7 +67,7 @@ export class Requests {
     return this.known.get(node)!.slice(from - inSnapshot, Math.min(from + limit, to) - inSnapshot)
   }
 
-  /** The first request in an order that is not executed yet, and its number among its node's requests. */
+  /** The earliest unexecuted request by `isBefore`, and its number among its node's requests. */
   first(
     isBefore: (a: Timestamp, b: Timestamp) => boolean,
   ): { readonly stamped: Stamped; readonly number: number } | undefined {

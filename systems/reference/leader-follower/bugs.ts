@@ -1,4 +1,4 @@
-/** Mistakes that people make when they build single-leader replication. */
+/** Seeded bugs: mistakes that people make when they build single-leader replication. */
 export const bugs = {
   LF1: 'failover promotes any follower, also one that is behind',
   LF2: 'after a failover, the old leader keeps the tail of its log that the new leader does not have',

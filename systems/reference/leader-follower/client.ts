@@ -1,6 +1,6 @@
 /**
- * Clients write to the leader. Where they read decides what they are promised (Kleppmann 2017, chapter 5, "Problems with
- * Replication Lag").
+ * Clients write to the leader. Their consistency guarantee depends on which replica they read from (Kleppmann 2017,
+ * chapter 5, "Problems with Replication Lag").
  */
 import type {
   Call,

@@ -1,7 +1,7 @@
 /**
- * A replica (Kleppmann 2017, chapter 5, "Leaders and Followers"). The leader logs each write and ships its log to the followers. A
- * write is committed when the synchronous follower has it, or with asynchronous replication at once. Every replica answers reads from
- * the committed part of its log.
+ * A replica (Kleppmann 2017, chapter 5, "Leaders and Followers"). The leader logs each write and ships its log to the
+ * followers. A write is committed when the synchronous follower has it, or with asynchronous replication at once. Every
+ * replica answers reads from the committed part of its log.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { type Request, Store } from '../shared/store.ts'
@@ -16,7 +16,7 @@ interface Entry {
 
 interface Shipment {
   readonly roles: Roles
-  /** The length of the log before the entries, and the epoch of the entry there. */
+  /** The length of the log before these entries, and the epoch of the entry that precedes them. */
   readonly from: number
   readonly fromEpoch: number
   readonly entries: readonly Entry[]
@@ -39,7 +39,7 @@ export class Replica implements Program {
   private readonly log: Entry[]
   private store = new Store()
   private roles: Roles
-  /** Lengths of the log: what is committed, and what readers see. */
+  /** The lengths of the committed prefix of the log, and of the applied prefix that readers see. */
   private committed: number
   private applied = 0
   private hasStarted = false
@@ -160,7 +160,7 @@ export class Replica implements Program {
 
   private startShipping(): void {
     if (!this.leads) return
-    // An entry without an effect replaces an old leader's tail, even if no client writes.
+    // Append a no-op, which overwrites an old leader's uncommitted tail on followers even if no client writes.
     const request = { client: '', number: 0, command: { f: 'read', key: '' } } as const
     this.append({ epoch: this.roles.epoch, request })
     for (const follower of this.servers)
@@ -193,7 +193,7 @@ export class Replica implements Program {
         yield* tasks.sleep(LAG_MS)
         continue
       }
-      // Until then the follower lacks writes that were committed with another one.
+      // Until the standby has the whole inherited log, it may lack writes that were committed with an earlier standby.
       if (answer.matches && from >= inherited) {
         this.caughtUp = roles.epoch
         this.commit(from)

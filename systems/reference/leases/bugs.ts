@@ -1,4 +1,4 @@
-/** Mistakes that people make with leases and locks. */
+/** Seeded bugs: mistakes that people make with leases and locks. */
 export const bugs = {
   LE1: 'the storage does not check fencing tokens, so a leader that was paused beyond its lease still writes',
   LE2: 'the lock service uses its wall clock to decide whether a lease has expired',

@@ -1,6 +1,6 @@
 /**
- * Leases. One node is the lock service, one the storage, and the others are servers, of which the one with the leader's
- * lease serves clients. Clients' locks are leases, too.
+ * Leases. One node is the lock service, one is the storage, and the rest are servers. The server that holds the leader's
+ * lease serves clients. Clients' locks are leases too.
  */
 import {
   type Body,

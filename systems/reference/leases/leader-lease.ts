@@ -1,14 +1,17 @@
 /**
- * The leader's lease as the leader itself sees it. It lasts from the sending of the last ping that was answered, which
- * is before the lock service renewed it (Gray and Cheriton, "Leases", 1989, section 2). The leader uses only its steady
- * clock. While it is paused it notices nothing, so the storage must check fencing tokens as well.
+ * The leader's own view of its lease. The leader measures the lease from when it sent the last acknowledged ping. That is
+ * before the lock service renewed it, so the lease expires here first (Gray and Cheriton, "Leases", 1989, section 2). For
+ * example, a 300 ms lease whose ping was sent at 0 and arrived at 20 ends at 300 here and at 320 at the service.
+ *
+ * The leader uses only its monotonic clock. A paused leader cannot notice the expiry, so the storage must also check
+ * fencing tokens.
  */
 import type { World } from '../../../harness/index.ts'
 
 export class LeaderLease {
   /** The last ping whose answer confirmed the lease. */
   private confirmed = 0
-  /** The last ping that is older than a lease lasts. */
+  /** The last ping that was sent at least one lease duration ago. */
   private expired = 0
   private last = 0
 
@@ -28,7 +31,7 @@ export class LeaderLease {
     return number
   }
 
-  /** The answer to a ping says that this server leads. @returns false when the answer is too old */
+  /** Records a reply that names this server as the leader. @returns false if the reply is too old to renew the lease */
   confirm(number: number): boolean {
     if (number <= this.expired) return false
     this.confirmed = Math.max(this.confirmed, number)

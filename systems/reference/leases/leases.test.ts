@@ -7,7 +7,7 @@ import { LockService } from './lock-service.ts'
 import { Server } from './server.ts'
 import { StorageNode } from './storage.ts'
 
-/** Long enough for a few faults, s. */
+/** In seconds; long enough for a few faults. */
 const TIME_LIMIT_S = 5
 
 const target = targetsOf('leases', TIME_LIMIT_S)
@@ -17,7 +17,7 @@ describe('leases', () => {
     expect(await complaints(target({}), 20)).toEqual([])
   }, 30_000)
 
-  test('a leader that was paused between its read and its write is fenced off', async () => {
+  test('the correct build stays valid under pauses, which can stop a leader between its read and its write', async () => {
     const paused = { nodes: 5, workload: 'set', faults: ['pause'] }
     expect((await playSeed(target({}, paused), 8)).outcome).toBe('valid')
   })
@@ -51,7 +51,7 @@ describe('the lock service', () => {
     ask(world, keeper, { type: 'release', asker: { client: 'c1', id: 2 }, lock: 'a', token })!
       .answer as Body
 
-  test('grants a lock again when its lease has expired, whatever the wall clock shows', () => {
+  test('grants a lock again only when its lease has expired, even if the wall clock jumps', () => {
     const world = new TestWorld('k1')
     const keeper = started(world)
     expect(acquire(world, keeper, 'one')).toMatchObject({ type: 'acquire_ok', token: 1 })
@@ -62,7 +62,7 @@ describe('the lock service', () => {
     expect(acquire(world, keeper, 'two')).toMatchObject({ type: 'acquire_ok', token: 2 })
   })
 
-  test('starts leases again after a restart, and continues with larger tokens', () => {
+  test('gives each lease its full duration again after a restart, and continues with larger tokens', () => {
     const world = new TestWorld('k1')
     acquire(world, started(world), 'one')
     world.pass(900)
@@ -108,9 +108,9 @@ describe('the lock service', () => {
     expect(ping('n1/2')).toMatchObject({ leader: { term: 2, owner: 'n1/2' } })
   })
 
-  // Found by a hunt: once the disk was quick again, the second grant was safe before the first, and servers heard of a
-  // leader that had no lease.
-  test('announces the latest leader, in whatever order grants become safe', () => {
+  // Found by a hunt: after a slow disk recovered, the second grant became durable before the first, and servers were told of
+  // a leader that had no lease.
+  test('announces the latest leader even if grants become durable out of order', () => {
     const syncs: (() => void)[] = []
     const world = new TestWorld('k1', (then) => syncs.push(then))
     const keeper = started(world)
@@ -127,8 +127,9 @@ describe('the lock service', () => {
   })
 })
 
-// Found by a hunt: late answers to an earlier run had larger numbers than the new run's, which then ignored its own.
-test('a server ignores the lock service’s answers to an earlier run', () => {
+// Found by a hunt: late replies to pings from before a restart had larger numbers, so the new process ignored the replies to
+// its own pings.
+test('a server ignores the lock service’s replies to pings from before its restart', () => {
   const world = new TestWorld('n1')
   const server = new Server(world, { lockService: 'k1', storage: 's1' })
   const [, ping] = world.sent[0]!
@@ -172,7 +173,7 @@ describe('the storage', () => {
   })
 })
 
-test('a leader counts its lease from the sending of the ping that was answered', () => {
+test('a leader measures its lease from when it sent the last acknowledged ping', () => {
   const world = new TestWorld('k1')
   let overs = 0
   const lease = new LeaderLease(world, 100, () => overs++)

@@ -1,7 +1,7 @@
 /**
- * The lock service (Gray and Cheriton, "Leases", 1989; Burrows, "The Chubby Lock Service", 2006). A lease expires when
- * its time has passed on the service's steady clock, whoever seems to have failed. Leases and their fencing tokens are
- * on disk, but not the time that has passed: after a restart every lease runs for its whole time again.
+ * The lock service (Gray and Cheriton, "Leases", 1989; Burrows, "The Chubby Lock Service", 2006). A lease expires only
+ * when its time is up on the service's monotonic clock, even if its holder seems to have failed. Leases and their fencing
+ * tokens are on disk, but the elapsed time is not, so after a restart every lease runs for its full duration again.
  */
 import {
   type Body,
@@ -29,7 +29,7 @@ const FAILED_TICKS = 4
 interface Lease {
   readonly lock: string
   readonly owner: string
-  /** The server that holds it, or that its holder talks to. */
+  /** The server that holds the lease, or through which its client connects. */
   readonly server: string
   readonly token: number
   readonly ttlMs: number
@@ -37,7 +37,7 @@ interface Lease {
 
 interface RunningLease {
   readonly lease: Lease
-  /** Its end by the wall clock, which only LE2 uses. */
+  /** The expiry time by the wall clock. Only LE2 uses it. */
   endsAt: number
   hasExpired: boolean
   cancelExpiry: () => void
@@ -53,12 +53,12 @@ export class LockService implements Program {
   private lastToken: number
   /** By lock. */
   private readonly leases = new Map<string, RunningLease>()
-  /** Lock → the token that was released last. The request may arrive twice, and the second answer first. */
+  /** Lock → the last released token. A release may be duplicated and its replies reordered, so both replies must succeed. */
   private readonly released: Map<string, number>
-  /** The leader's lease that is safe on disk: servers hear only of this one. */
+  /** The last durable leader lease. Only this one is announced to servers. */
   private announced: Lease | undefined
   private readonly detector: FailureDetector
-  /** Server → the owner name of its present run. */
+  /** Server → the owner name of its current process. */
   private readonly owners = new Map<string, string>()
 
   constructor(
@@ -112,7 +112,7 @@ export class LockService implements Program {
     return hasExpired
   }
 
-  /** Calls back when the lease is safe on disk. */
+  /** Calls back when the lease is durable. */
   private grant(wanted: Omit<Lease, 'token'>, then: (lease: Lease) => void): void {
     const lease = { ...wanted, token: ++this.lastToken }
     this.start(lease)
@@ -193,7 +193,7 @@ export class LockService implements Program {
     if (server === undefined) return
     const owner = this.owners.get(server)!
     this.grant({ lock: LEADER_LOCK, owner, server, ttlMs: LEASE_MS }, (lease) => {
-      // While a disk recovers, an earlier grant may be safe after a later one.
+      // When a slow disk recovers, an earlier grant may become durable after a later one.
       if (lease.token > (this.announced?.token ?? 0)) this.announced = lease
     })
   }

@@ -1,4 +1,4 @@
-/** What the lock service, the storage and the servers send each other. */
+/** Messages between the lock service, the storage and the servers. */
 import type { Body } from '../../../harness/index.ts'
 
 /** The lock that the leader holds. */
@@ -8,13 +8,13 @@ export const LEASE_MS = 300
 /** A server pings the lock service about this often, ms. */
 export const PING_MS = 25
 
-/** A heartbeat, which renews the leader's lease. `owner` names one run of a server. */
+/** A heartbeat, which renews the leader's lease. `owner` identifies the server process, and changes with every restart. */
 export interface Ping {
   readonly number: number
   readonly owner: string
 }
 
-/** The answer to a ping, which it repeats: who leads. The term is the leader's fencing token. */
+/** The reply to a ping. It echoes the ping and names the leader, whose term is its fencing token. */
 export interface Pong extends Ping {
   readonly leader: { readonly term: number; readonly owner: string; readonly server: string }
 }

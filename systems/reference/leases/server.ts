@@ -1,7 +1,7 @@
 /**
- * A server: pings the lock service, leads while it has the leader's lease, and passes clients' lock requests on. The
- * leader loads the state from the storage, executes what clients have asked for, and saves it, one batch after
- * another. Its requests carry its fencing token, which is its term.
+ * A server. It pings the lock service, leads while it holds the leader's lease, and forwards clients' lock requests. For
+ * each batch of client requests, the leader loads the state from the storage, executes the batch, and saves the result.
+ * Its storage requests carry its term as the fencing token.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { redirect, reply, replyResult, replyUnknown } from '../shared/replies.ts'
@@ -13,7 +13,7 @@ import { type Answer, LEASE_MS, PING_MS, type Pong, type StorageRequest } from '
 /** How long the storage may take to answer before the leader asks again, ms. */
 const RETRY_MS = 60
 
-/** Requests under way at the storage. */
+/** The client requests that the current load and save are for. */
 interface Batch {
   readonly number: number
   readonly messages: readonly Message[]
@@ -27,7 +27,7 @@ export interface ServerOptions {
 }
 
 export class Server implements Program {
-  /** Names this run of the server: the next run does not know its lease. */
+  /** Identifies this process, so that a restarted server does not inherit its old lease. */
   private readonly owner: string
   private readonly lease: LeaderLease
   /** The leader, as far as this server knows. */
@@ -76,7 +76,7 @@ export class Server implements Program {
   }
 
   private receivePong({ number, owner, leader }: Pong): void {
-    // A late answer to an earlier run has a larger number.
+    // A late reply to a ping from before a restart may have a larger number, so check the owner too.
     if (owner !== this.owner || number < this.answered) return
     this.answered = number
     this.leader = leader
@@ -139,7 +139,7 @@ export class Server implements Program {
     return token === this.term && number === this.batch?.number
   }
 
-  /** Asks until the storage answers. */
+  /** Retries until the storage answers. */
   private askStorage(body: Body): void {
     this.batch!.cancelRetry()
     this.world.send(this.options.storage, body)

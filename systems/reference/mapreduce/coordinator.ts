@@ -1,7 +1,7 @@
 /**
- * The master of MapReduce (Dean and Ghemawat, "MapReduce: Simplified Data Processing on Large Clusters", 2004, section 3). Idle
- * workers ask it for tasks. It hands a task out again when its worker has failed (3.3) or is slow (backup tasks, 3.6). Assignments
- * are not replicated: a new leader hands out all unfinished tasks again.
+ * The MapReduce master (Dean and Ghemawat, "MapReduce: Simplified Data Processing on Large Clusters", 2004, section 3). Idle
+ * workers poll it for tasks. It reassigns a task when the worker has failed (3.3) or is slow (backup tasks, 3.6).
+ * Assignments are not replicated, so a new leader reassigns all unfinished tasks.
  */
 import type { JobCall, Message, Program, World } from '../../../harness/index.ts'
 import { ReplicatedService } from '../shared/replicated-service.ts'
@@ -23,17 +23,17 @@ export type Work = { readonly job: string } & (
   | { readonly kind: 'reduce'; readonly number: number; readonly inputs: readonly MapOutput[] }
 )
 
-/** A task that has run so long gets a backup if a worker has nothing else to do, and after `FAILED_MS` in any case; ms. */
+/** A task that has run this long gets a backup task if there is no other work. After `FAILED_MS` it counts as unassigned; ms. */
 const BACKUP_MS = 80
 const FAILED_MS = 500
-/** Further jobs wait until one of these has finished. */
+/** While this many jobs are running, new ones are refused and their clients retry. */
 const MOST_RUNNING = 8
 
 export class Coordinator implements Program {
   private readonly tasks: Tasks
   private readonly jobs: Jobs
   private readonly service: ReplicatedService<Command, object>
-  /** Task → when it was last handed out, and how often. */
+  /** Task → when it was last assigned, and how many times. */
   private readonly assigned = new Map<string, { readonly at: number; readonly times: number }>()
 
   constructor(

@@ -8,7 +8,7 @@ import { Worker } from './worker.ts'
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'MapReduce with a replicated coordinator, re-execution and backup tasks',
-  // The coordinator's replicas never change.
+  // The coordinator's Raft membership is fixed, so a replica that has lost its disk cannot rejoin.
   spareDisks: 0,
   sizes: { default: 6, allowed: [5, 6] },
   options: {},

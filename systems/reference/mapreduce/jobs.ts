@@ -1,6 +1,6 @@
 /**
- * The replicated state: the master's data structures (section 3.2), and the global file system that holds the output. The paper
- * has one master and aborts a job when it fails; here Raft replicates the master.
+ * The replicated state: the master's data structures (section 3.2), and the global file system that holds the output. The
+ * paper has a single master and aborts the job if the master fails; here Raft replicates the master.
  */
 import type { StateMachine } from '../shared/logged-machine.ts'
 import type { Bug } from './bugs.ts'
@@ -28,7 +28,7 @@ export interface Job {
 export type Command = { readonly job: string } & (
   | { readonly f: 'submit'; readonly splits: readonly string[] }
   | { readonly f: 'mapped' | 'lost'; readonly output: MapOutput }
-  /** Writes a file, or with `appends` adds to it. */
+  /** Overwrites a file, or appends to it if `appends` is set. */
   | {
       readonly f: 'write'
       readonly file: string

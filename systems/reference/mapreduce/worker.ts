@@ -12,7 +12,7 @@ const map = (text: string): readonly Line[] => (text.match(/\S+/g) ?? []).map((w
 const reduce = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0)
 
 const POLL_MS = 50
-/** The longest time that a task computes, ms. */
+/** The maximum simulated compute time of a task, ms. */
 const WORK_MS = 30
 
 export class Worker implements Program {

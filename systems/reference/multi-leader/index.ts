@@ -18,7 +18,7 @@ const claim = {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'multi-leader replication with conflict resolution',
-  // A write is acknowledged when one leader has it.
+  // A write is acknowledged when only one leader has it, so a lost disk would lose data.
   spareDisks: 0,
   sizes: { default: 3, allowed: [2, 3, 4] },
   options: {},

@@ -1,7 +1,11 @@
 /**
- * One of several leaders (Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 5, "Multi-Leader Replication"). It
- * accepts writes by itself, and every other leader fetches them from it: the all-to-all topology. A write can then overtake one that
- * it depends on (figure 5-9), so each carries a version vector. Of conflicting writes, the one with the highest timestamp wins.
+ * One of several leaders (Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 5, "Multi-Leader Replication").
+ * Each leader accepts writes without coordination, and every other leader fetches them from it (the all-to-all topology). A
+ * write can therefore overtake one that it depends on (figure 5-9), so each write carries a version vector, with one counter
+ * per leader, and is held back until its dependencies are applied.
+ *
+ * Conflicts are resolved by last write wins, on Lamport timestamps, with the leader's name as the tie-breaker. For example,
+ * if n1 writes x = 1 and n2 writes x = 2, both at time 1, all leaders end up with x = 2.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { AtMostOnce } from '../shared/connection.ts'
@@ -13,7 +17,7 @@ interface Write {
   readonly origin: string
   /** A Lamport timestamp. */
   readonly time: number
-  /** How many writes of each leader its origin had applied before it. */
+  /** The version vector: how many writes from each leader the origin had applied before this one. */
   readonly after: readonly number[]
   readonly key: string
   readonly value: number
@@ -28,7 +32,7 @@ export class Leader implements Program {
   /** The applied writes of each leader, in the order of the nodes. */
   private readonly applied: Write[][]
   private readonly winners = new Map<string, Write>()
-  /** Writes that have arrived and wait for others, by origin. */
+  /** Writes that have arrived but wait for their dependencies, by origin. */
   private readonly held = new Map<string, Write[]>()
   private clock = 0
   private isFlushDue = false
@@ -51,7 +55,7 @@ export class Leader implements Program {
       this.tasks.serve(message, this.handle(message.body))
   }
 
-  /** Nothing leaves a leader before it is on its disk. */
+  /** A leader syncs before it replies, so neither clients nor peers see a write that is not on its disk. */
   private *handle(body: Body): Task<Answer> {
     const value = this.execute(body)
     if (this.bug === 'ML6') this.flushLater()
@@ -109,7 +113,7 @@ export class Leader implements Program {
     if (rival === undefined || this.wins(write, rival)) this.winners.set(write.key, write)
   }
 
-  /** All leaders must decide alike, in whatever order the writes arrive ("Converging toward a consistent state"). */
+  /** All leaders must pick the same winner, in whatever order the writes arrive ("Converging toward a consistent state"). */
   private wins(write: Write, rival: Write): boolean {
     if (this.bug === 'ML1') return true
     if (write.time !== rival.time) return write.time > rival.time

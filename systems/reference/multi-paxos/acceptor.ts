@@ -1,6 +1,6 @@
 /**
- * An acceptor for all slots (Lamport, "Paxos Made Simple", 2001, sections 2.2 and 3): the ballot that it has promised,
- * and the last proposal that it has accepted in each slot. The node answers only when both are safe on disk.
+ * An acceptor for all slots (Lamport, "Paxos Made Simple", 2001, sections 2.2 and 3): the ballot that it has promised, and
+ * the last proposal that it has accepted in each slot. The node answers only when both are synced to disk.
  */
 import type { Storage } from '../../../harness/index.ts'
 import { type Snapshot, SnapshotLog } from '../shared/logged-machine.ts'
@@ -13,7 +13,7 @@ export interface Proposal {
 }
 
 export class Acceptor {
-  /** It accepts no proposal with a lower ballot. */
+  /** The acceptor rejects proposals with a lower ballot. */
   promised: Ballot
   private readonly log: SnapshotLog<Accepted, Snapshot>
   private readonly accepted = new Map<number, Proposal>()

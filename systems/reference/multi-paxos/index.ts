@@ -21,7 +21,7 @@ const ready = async (cluster: Cluster): Promise<void> => {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'Multi-Paxos key-value store',
-  // An acceptor that has forgotten its promises is another acceptor (Lamport 2001, section 2.5).
+  // An acceptor that has lost its disk would break its promises (Lamport 2001, section 2.5).
   spareDisks: 0,
   sizes: { default: 5, allowed: [1, 3, 5, 7] },
   options: { 'snapshot-after': snapshotOption(10, 100), 'election-ms': electionOption },
@@ -30,7 +30,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   primaries: findLeaders,
   clients: { register: openRegister, set: openSet, leader: openLeader },
   claims: ({ 'election-ms': electionMs }) => {
-    // A few elections: two candidates at once may delay each other.
+    // Allow for several elections, because competing candidates can delay each other.
     const progressMs = 2000 + 10 * electionMs
     const store = {
       model: 'linearizable',

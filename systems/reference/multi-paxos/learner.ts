@@ -1,7 +1,6 @@
 /**
- * A learner: hears in any order which values are chosen, and executes them in the order of their slots, without gaps
- * (Lamport, "Paxos Made Simple", section 3; the replica of van Renesse and Altinbuken, "Paxos Made Moderately Complex",
- * 2015, section 2.1).
+ * A learner: receives chosen values in any order, and executes them in slot order, without gaps (Lamport, "Paxos Made
+ * Simple", section 3; the replica of van Renesse and Altinbuken, "Paxos Made Moderately Complex", 2015, section 2.1).
  */
 import type { Snapshot } from '../shared/logged-machine.ts'
 import { type Result, Store } from '../shared/store.ts'
@@ -15,7 +14,7 @@ export class Learner {
   /** Chosen values since the last snapshot. */
   private readonly chosen = new Map<number, Value>()
 
-  /** @param onApplied is told each result; undefined where there was nothing to execute */
+  /** @param onApplied receives the result of each slot; undefined for a no-op */
   constructor(
     private readonly bug: Bug | 'none',
     private readonly onApplied: (slot: number, result: Result | undefined) => void,
@@ -41,13 +40,13 @@ export class Learner {
     return this.store.snapshot()
   }
 
-  /** At most `count` executed values from a slot on. */
+  /** At most `count` executed values, starting at slot `first`. */
   from(first: number, count: number): Chosen {
     const length = Math.max(0, Math.min(this.applied - first + 1, count))
     return { first, values: Array.from({ length }, (_, n) => this.chosen.get(first + n) ?? null) }
   }
 
-  /** A snapshot has replaced the slots up to this one. */
+  /** Drops the values up to this slot, which a snapshot has replaced. */
   forget(upTo: number): void {
     for (const slot of this.chosen.keys()) if (slot <= upTo) this.chosen.delete(slot)
   }

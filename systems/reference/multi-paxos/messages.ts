@@ -1,4 +1,4 @@
-/** What Multi-Paxos nodes send each other. A slot is a place in the log, decided by an instance of Paxos of its own. */
+/** The messages of Multi-Paxos. A slot is a position in the log; each slot is decided by its own instance of Paxos. */
 
 import type { Snapshot } from '../shared/logged-machine.ts'
 import type { Request } from '../shared/store.ts'
@@ -21,7 +21,7 @@ export const compareBallots = (one: Ballot, other: Ballot): number => {
   return one.node < other.node ? -1 : 1
 }
 
-/** Null fills a gap: there is nothing to execute. */
+/** Null is a no-op that fills a gap in the log. */
 export type Value = Request | null
 
 export type Accepted = readonly [slot: number, ballot: Ballot, value: Value]

@@ -34,7 +34,7 @@ describe('multi-paxos', () => {
   })
 })
 
-test('a node asks for promises only when its ballot is safe on disk, or it could use it twice', () => {
+test('a candidate sends prepare messages only after its ballot is synced to disk', () => {
   const syncs: (() => void)[] = []
   const world = new TestWorld('n1', (then) => void syncs.push(then))
   new PaxosNode(world, { bug: 'none', electionMs: 100, snapshotAfter: 100 })
@@ -87,7 +87,7 @@ describe('an acceptor', () => {
   })
 })
 
-test('a proposer proposes the reported value with the highest ballot again, and fills gaps', () => {
+test('a new leader re-proposes the highest-ballot value in each slot, and fills gaps with no-ops', () => {
   const proposer = new Proposer(3, 'none')
   proposer.prepare(ballot(7))
   const accepted = (round: number, slot: number) => [slot, ballot(round), write(round)] as const
@@ -109,7 +109,7 @@ test('a proposer proposes the reported value with the highest ballot again, and 
   expect(proposer.close(14)).toEqual(write(9))
 })
 
-test('a learner executes in the order of the slots', () => {
+test('a learner executes values in slot order, whatever order they arrive in', () => {
   const heard: number[] = []
   const learner = new Learner('none', (slot) => heard.push(slot))
   for (const slot of [2, 1, 4, 2, 3]) learner.learn(slot, write(slot))

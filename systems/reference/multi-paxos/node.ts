@@ -1,8 +1,8 @@
 /**
- * A node of Multi-Paxos: acceptor, learner and proposer in one (Lamport, "Paxos Made Simple", 2001, section 3). A
- * leader does phase 1 once, for all slots, and then only phase 2. A node that hears from no leader prepares a higher
- * ballot; two that do so at once delay each other, but safety does not depend on that. Reads take slots as writes do. A
- * node also sends itself what it sends to all.
+ * A Multi-Paxos node, which is acceptor, learner and proposer at once (Lamport, "Paxos Made Simple", 2001, section 3). A new
+ * leader runs phase 1 once for all slots. After that, each request needs only phase 2: one round trip to a majority. Reads
+ * go through the log like writes. A node that hears from no leader prepares a higher ballot. Competing candidates can delay
+ * each other, but cannot violate safety. A node's broadcasts also go to itself.
  */
 
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
@@ -34,7 +34,7 @@ export class PaxosNode implements Program {
   private readonly proposer: Proposer
   /** The leader and its ballot, as far as this node knows. */
   private leader: { readonly name: string; readonly ballot: Ballot } | undefined
-  /** The highest round that it has heard of. */
+  /** The highest round that this node has seen. */
   private round: number
   private readonly waiting: WaitingClients
   private cancelTimer = (): void => {}
@@ -83,7 +83,7 @@ export class PaxosNode implements Program {
     const ballot = { round: ++this.round, node: this.has('MP3') ? '' : this.world.self }
     this.proposer.prepare(ballot)
     this.startElectionTimeout()
-    // Otherwise this node could use the same ballot again after a power failure, for other values.
+    // Persist the ballot first. Otherwise, after a power failure, this node could reuse it for different values.
     this.acceptor.promise(ballot)
     this.world.storage.sync(() => {
       const { role, ballot: own } = this.proposer
@@ -104,7 +104,7 @@ export class PaxosNode implements Program {
     })
   }
 
-  /** Promises a ballot, and no longer leads with a lower one. @returns false when it has promised a higher one */
+  /** Promises a ballot, and steps down if its own is lower. @returns false if this node has promised a higher ballot */
   private promise(ballot: Ballot, proposer: string): boolean {
     if (!this.acceptor.promise(ballot)) {
       this.send(proposer, { type: 'preempted', ballot: this.acceptor.promised })
@@ -149,7 +149,7 @@ export class PaxosNode implements Program {
     this.send(name, { type: 'accept', ballot, chosen: this.learner.applied, proposals })
   }
 
-  /** Also proposes again what is not accepted yet. */
+  /** Also resends to each acceptor the open proposals that it has not accepted yet. */
   private sendHeartbeats(): void {
     this.cancelTimer()
     const { ballot } = this.proposer

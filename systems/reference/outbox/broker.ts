@@ -1,10 +1,10 @@
-/** A message broker with one durable topic. It keeps whatever it gets, duplicates too. */
+/** A message broker with one durable topic. It stores every message that it receives, including duplicates. */
 import type { Key, Message, Program, World } from '../../../harness/index.ts'
 import { type Answer, type Task, Tasks } from '../shared/tasks.ts'
 
 export const BROKER = 'broker'
 export const CONSUMER = 'consumer'
-/** Messages in one request. */
+/** The maximum number of messages per request. */
 export const BATCH = 64
 
 /** A change of an aggregate, and also the message that announces it. */

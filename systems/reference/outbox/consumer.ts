@@ -1,6 +1,6 @@
 /**
- * An idempotent consumer (Richardson 2018, section 3.3.6): it records each message that it has processed in the transaction that
- * processes it, and skips duplicates.
+ * An idempotent consumer (Richardson 2018, section 3.3.6). It records each message's ID in the same transaction that
+ * processes the message, and skips duplicates.
  */
 import type { Key, Message, Program, World } from '../../../harness/index.ts'
 import { type Answer, startTask, type Task, Tasks } from '../shared/tasks.ts'
@@ -8,7 +8,7 @@ import { BATCH, BROKER, type Change } from './broker.ts'
 import type { Bug } from './bugs.ts'
 
 const POLL_MS = 40
-/** The time that the work on a batch takes, ms. */
+/** The simulated time to process a batch, ms. */
 const WORK_MS = 10
 
 export class Consumer implements Program {

@@ -9,7 +9,7 @@ import { Service } from './service.ts'
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'transactional outbox with a relay and an idempotent consumer',
-  // No database has a replica.
+  // The databases are not replicated.
   spareDisks: 0,
   sizes: { default: 4, allowed: [3, 4] },
   options: {},

@@ -11,7 +11,7 @@ import { fnv1a } from '../shared/world.ts'
 import { BATCH, BROKER, type Change, CONSUMER, idsOf } from './broker.ts'
 import type { Bug } from './bugs.ts'
 
-/** One record of the database's log, and so atomic. */
+/** A transaction is a single record in the database's log, which makes it atomic. */
 interface Transaction {
   readonly change: Change
   readonly outbox: readonly Change[]
@@ -60,7 +60,7 @@ export class Service implements Program {
     const change = { key, id: value.id }
     if (this.bug === 'OB2') yield* this.publish([change])
     if (value.rollsBack) return { value: null }
-    // A client may retry.
+    // Skip the change if this is a client's retry.
     if (!idsOf(this.changes, key).includes(change.id)) {
       this.world.storage.append('transactions', {
         change,
@@ -90,7 +90,7 @@ export class Service implements Program {
     return consumer && { value: { delivered: consumer.ids, committed } }
   }
 
-  /** A crash between publishing and marking sends the messages again. */
+  /** If the relay crashes after publishing messages but before marking them as sent, it publishes them again. */
   private *relay(): Task {
     const { storage } = this.world
     yield* this.makeDurable()

@@ -31,7 +31,7 @@ const ready = async (cluster: Cluster): Promise<void> => {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'primary-backup replication with a view service',
-  // The primary may be the only server that has everything.
+  // The primary may be the only server that has all the data.
   spareDisks: 0,
   sizes: { default: 4, allowed: [4, 6] },
   options: { 'snapshot-after': snapshotOption(100) },

@@ -1,4 +1,4 @@
-/** What the view service and the servers send each other. */
+/** The messages between the view service and the servers. */
 import type { Request } from '../shared/store.ts'
 
 /** View numbers increase, and no two views share one. */
@@ -6,7 +6,7 @@ export interface View {
   readonly number: number
   readonly primary: string
   readonly backup: string | null
-  /** Whether nothing was stored in any earlier view, so that the primary starts empty. */
+  /** True if no earlier view stored any data, so the primary starts empty. */
   readonly isFirst: boolean
 }
 
@@ -14,11 +14,11 @@ export interface View {
 export const PING_MS = 25
 
 export interface Ping {
-  /** The view that the server is in; 0: none. */
+  /** The number of the view that the server is in; 0 if none. */
   readonly view: number
   /** False for a server that has lost its disk. */
   readonly hasState: boolean
-  /** Whether the server could serve as the primary of that view: its backup has everything. */
+  /** Whether the server is the primary of that view and its backup has received the state. */
   readonly isReady: boolean
 }
 
@@ -28,7 +28,7 @@ export interface CurrentView {
   readonly acknowledged: boolean
 }
 
-/** Sent to a new backup. */
+/** The state transfer to a new backup. */
 export interface Transfer {
   readonly view: number
   /** The last entry that the state includes; `entries` come after it. */

@@ -15,8 +15,8 @@ describe('a primary with a backup', () => {
   }, 60_000)
 })
 
-// Found by a hunt: the primary believed that its backup had the state of the new view, and served nobody for half a minute.
-test('a late answer of the backup in the last view does not count in the next one', () => {
+// Found by a hunt: the primary believed that its backup had the new view's state, and served no client for half a minute.
+test('the primary ignores a late acknowledgement from its backup in the previous view', () => {
   const syncs: (() => void)[] = []
   const world = new TestWorld('n1', (then) => syncs.push(then))
   const options = { bug: 'none', snapshotAfter: 100, viewService: 'v1' } as const

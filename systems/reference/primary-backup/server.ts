@@ -1,7 +1,7 @@
 /**
- * A server of primary-backup replication (MIT 6.824, lab 2 of 2013, part B). The primary logs all requests, reads
- * included, and answers one when the backup has it, too. So a primary that was deposed without noticing answers
- * nothing. Unlike in the lab, state is kept on disk, and a server that was killed continues in its role.
+ * A server of primary-backup replication (MIT 6.824, lab 2 of 2013, part B). The primary logs every request, including
+ * reads, and answers only once the backup has it too. A primary that was deposed without noticing therefore cannot answer.
+ * Unlike in the lab, state is kept on disk, and a restarted server resumes its role.
  */
 
 import type { Message, Program, World } from '../../../harness/index.ts'
@@ -23,11 +23,11 @@ export class Server implements Program {
   private readonly machine: LoggedMachine<Request, Result>
   private readonly waiting: WaitingClients
   private view: View | undefined
-  /** The view that is safe on disk. */
+  /** The number of the latest view that is synced to disk. */
   private entered = 0
   /** Whether the view service knows that this server is ready to serve as primary. */
   private acknowledged = false
-  /** Primary: the last entry that the backup has; undefined until it has the state. */
+  /** On the primary: the last entry that the backup has; undefined until the backup has received the state. */
   private mirrored: number | undefined
   private readonly has = (bug: Bug): boolean => this.options.bug === bug
 
@@ -67,7 +67,7 @@ export class Server implements Program {
     return this.isReady && this.acknowledged
   }
 
-  /** Whether this server is the primary, and its backup has everything. */
+  /** Whether this server is the primary, and its backup, if any, has received the state. */
   private get isReady(): boolean {
     const { view, entered, machine } = this
     if (!this.isPrimary || entered !== view!.number || !machine.hasState) return false
@@ -103,7 +103,7 @@ export class Server implements Program {
     this.enterView()
   }
 
-  /** Acts in a view only when the view is safe on disk. */
+  /** A server acts in a view only after the view is synced to disk. */
   private enterView(): void {
     const { number } = this.view ?? { number: 0 }
     this.machine.sync(() => {
@@ -134,7 +134,7 @@ export class Server implements Program {
     })
   }
 
-  /** Sends the backup what it lacks, but only what is safe on this server's own disk. */
+  /** Sends the backup the state or the entries that it lacks, but only entries that are synced on this server. */
   private mirror(): void {
     const { view, mirrored, machine } = this
     if (!this.isPrimary || view!.backup === null || this.entered !== view!.number) return
@@ -149,8 +149,8 @@ export class Server implements Program {
   }
 
   /**
-   * Sends the state with all later entries. The backup may be the only other member of the last acknowledged view, so a
-   * view that is given up must not have taken anything from it.
+   * Sends the applied state together with all later synced entries. The backup may be the only other member of the last
+   * acknowledged view, so the transfer must not cost it any entries: this view may yet be abandoned.
    */
   private transfer(backup: string): void {
     const { log, applied, synced } = this.machine
@@ -162,7 +162,7 @@ export class Server implements Program {
 
   private receiveMirrored({ src, body }: Message): void {
     if (!this.isPrimary || src !== this.view!.backup) return
-    // Until a view is entered, late answers of the last one arrive, perhaps from the same backup.
+    // Until this view is entered, late replies from the previous view may arrive, perhaps from the same backup.
     const isEntered = this.entered === this.view!.number
     if (!(isEntered && body.view === this.entered) && !this.has('PB3')) return
     const wasReady = this.isReady
@@ -175,8 +175,8 @@ export class Server implements Program {
   }
 
   /**
-   * Applies, and so answers, what the backup has. A view that is not acknowledged may be given up, and then its backup is
-   * forgotten.
+   * Applies and answers the requests that the backup has. This waits until the view is acknowledged, because the view
+   * service may abandon an unacknowledged view and forget its backup.
    */
   private commit(): void {
     const mayCommit = (this.isPrimary && this.acknowledged) || this.has('PB3')
@@ -189,7 +189,7 @@ export class Server implements Program {
   private receiveTransfer({ src, body }: Message): void {
     const { view, index, state, entries } = body as unknown as Transfer
     if (!this.isBackupIn(view)) return
-    // A second copy is older than what was forwarded since.
+    // Ignore a duplicate transfer: it is older than the entries forwarded since.
     if (this.machine.log.snapshot.since !== view) {
       this.install({ since: view, index, state })
       for (const request of entries) this.machine.log.append(request)

@@ -1,7 +1,11 @@
 /**
- * The view service decides which server is the primary and which its backup (MIT 6.824, lab 2 of 2013, part A). The
- * lab's service waits for ever until the primary acknowledges a view. This one may give up a view that was never
- * acknowledged, because a primary serves only after it has heard that its acknowledgement arrived.
+ * The view service decides which server is the primary and which is its backup (MIT 6.824, lab 2 of 2013, part A). A new
+ * primary must be a member of the last acknowledged view, because only those servers have all the data. For example, if n1
+ * fails in the view (primary n1, backup n2), the next view is (n2, n3). If n2 also fails before it has acknowledged that
+ * view, n3 is not promoted.
+ *
+ * The lab's service waits forever for the primary to acknowledge a view. This one may abandon an unacknowledged view, which
+ * is safe because a primary serves only after it learns that its acknowledgement has arrived.
  */
 import type { Message, Program, World } from '../../../harness/index.ts'
 import { FailureDetector } from '../shared/failure-detector.ts'
@@ -19,7 +23,7 @@ interface Decision extends CurrentView {
 
 export class ViewService implements Program {
   private decision: Decision | undefined
-  /** The last decision that is safe on disk: servers hear only of this one. */
+  /** The last decision that is synced to disk. Servers are told only this one. */
   private announced: Decision | undefined
   private readonly detector: FailureDetector
   /** Servers without state. */
@@ -51,7 +55,7 @@ export class ViewService implements Program {
     else this.empty.add(server)
     const { view, acknowledged } = this.decision ?? {}
     if (view?.primary === server && view.number === number && isReady && !acknowledged) {
-      // The backup has everything, even if it has not said so yet.
+      // The primary reports that the backup has the state, even if the backup's own ping has not said so yet.
       this.empty.delete(view.backup ?? '')
       this.decide({ view, acknowledged: true, lastAcknowledged: view })
     }
@@ -64,7 +68,7 @@ export class ViewService implements Program {
     this.world.after(TICK_MS, () => this.tick())
   }
 
-  /** Moves to another view if that is better than the current one. */
+  /** Starts a new view if the primary or the backup must change, or if the backup has lost its state. */
   private chooseView(): void {
     const { view, lastAcknowledged = null } = this.decision ?? {}
     const trusted = (this.bug === 'PB2' ? view : lastAcknowledged) ?? null
@@ -76,13 +80,13 @@ export class ViewService implements Program {
     const isBackupEmpty = this.decision?.acknowledged === true && this.empty.has(backup ?? '')
     if (view?.primary === primary && view.backup === backup && !isBackupEmpty) return
     const number = (view?.number ?? 0) + 1
-    // Only PB2 chooses an empty server after anything was stored.
+    // Only with PB2 can an empty server become primary after data was stored.
     const isFirst = trusted === null || this.empty.has(primary)
     const next = { number, primary, backup, isFirst }
     this.decide({ view: next, acknowledged: false, lastAcknowledged })
   }
 
-  /** A live member of the trusted view that has its state; any live server before anything was stored. */
+  /** Picks a live member of the trusted view that still has its state; before the first view, any live server. */
   private choosePrimary(trusted: View | null): string | undefined {
     if (trusted === null) return this.detector.alive()[0]
     const members = [trusted.primary, trusted.backup ?? trusted.primary]

@@ -1,7 +1,7 @@
 /**
- * How a new cluster gets its first configuration. The first server asks all others for their identities, and when each
- * has answered that its log is empty, they are the first members. A server that starts with an empty disk later finds
- * others with a log and waits until they add it.
+ * Gives a new cluster its first configuration. The first server asks all others for their identities. Once each has reported
+ * an empty log, they become the first members. A server that starts with an empty disk later finds that the others have
+ * logs, and waits until they add it.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'

@@ -12,7 +12,7 @@ import type { RaftNode } from './node.ts'
 const names = ['n1', 'n2', 'n3']
 const options = { bug: 'none', snapshotAfter: 4, electionMs: 100 } as const
 
-/** Stores words; each command returns how many there are. */
+/** Stores words; each command appends one and returns the count. */
 class Words implements StateMachine<string, number> {
   words: readonly string[] = []
   apply(word: string): number {
@@ -35,7 +35,7 @@ interface Replica {
 class Three {
   readonly scheduler = new Scheduler()
   readonly nodes = new Map<string, SimNode>()
-  /** By `NODE/GROUP`: the present run's. */
+  /** The replicas of each node's current run, by `NODE/GROUP`. */
   readonly replicas = new Map<string, Replica>()
   readonly heard: string[] = []
 
@@ -120,7 +120,7 @@ test('each group replicates its own commands, through restarts and snapshots', a
   expect(three.wordsOf('b')).toEqual([['y'], ['y'], ['y']])
 })
 
-test('a leader is told when it has applied everything, and when it is deposed', async () => {
+test('the listener is notified when its server becomes leader and when it is deposed', async () => {
   const three = new Three()
   await three.pass(1000)
   const leader = three.leaderOf('a')

@@ -1,7 +1,7 @@
 /**
- * Several Raft groups on one node, each with its own leader, log and state machine, like the tablets of a Spanner
- * server (Corbett and others, "Spanner", 2012, section 2.1). Each group has a `World` of its own: its messages carry
- * the group's name, and so do its files.
+ * Several Raft groups on one node, each with its own leader, log and state machine, like the tablets of a Spanner server
+ * (Corbett and others, "Spanner", 2012, section 2.1). Each group gets its own `World`, which tags its messages and files
+ * with the group's name.
  */
 import type { Message, Storage, World } from '../../../harness/index.ts'
 import type { StateMachine } from '../shared/logged-machine.ts'
@@ -10,7 +10,7 @@ import { RaftNode } from './node.ts'
 
 export interface Group<Command, Result> {
   readonly name: string
-  /** The nodes that have replicas, in the same order everywhere: the first one starts the group. */
+  /** The nodes that hold replicas, in the same order on every node. The first one bootstraps the group. */
   readonly nodes: readonly string[]
   readonly machine: StateMachine<Command, Result>
   readonly listener?: LeadershipListener

@@ -13,7 +13,7 @@ import { RaftServer } from './server.ts'
 
 const ANSWER_MS = 900
 
-/** Any server can be asked to change the members; it names the leader. */
+/** A membership change can be sent to any server; a follower redirects it to the leader. */
 const membership: MembershipProtocol = {
   view: async (via, _, signal, messages) => {
     const { voters, learners } = await ask(messages, via.name, { type: 'members' }, signal)

@@ -1,9 +1,9 @@
-/** What a Raft group and its user know of each other. Raft itself does not know what the commands mean. */
+/** The interfaces between a Raft group and the service that uses it. Raft itself does not interpret commands. */
 import type { ElectionOptions } from '../shared/system.ts'
 import type { Bug } from './bugs.ts'
 import type { Entry, LogSnapshot } from './log.ts'
 
-/** The common part of the leader's RPCs (figures 2 and 13). `round` numbers the heartbeats, for reads. */
+/** The common fields of the leader's RPCs (figures 2 and 13). `round` numbers the heartbeats, which confirm reads. */
 interface LeaderMessage {
   readonly term: number
   readonly round: number
@@ -22,7 +22,7 @@ export interface InstallSnapshot extends LeaderMessage {
 
 export type RaftOptions = ElectionOptions<Bug>
 
-/** Exactly one of the two is called, once. */
+/** Exactly one of the two callbacks is called, once. */
 export interface Completion<Result> {
   done(result: Result): void
   /** The leader was deposed: the outcome is unknown. */
@@ -30,24 +30,24 @@ export interface Completion<Result> {
 }
 
 /**
- * Votes that are lent to a leader for a while. Nobody else can be elected while a majority lends its votes, and a
- * leader's lease rests on that (Gray and Cheriton, "Leases", 1989).
+ * Leader leases (Gray and Cheriton, "Leases", 1989). A server lends its vote to the leader for a limited time. While a
+ * majority has lent its votes, no other server can be elected.
  */
 export interface VoteLease {
-  /** Whether this server may vote. @param released a term whose leader has given its lease up */
+  /** Whether this server may vote. @param released a term whose leader has given up its lease */
   isFree(released: number | undefined): boolean
   /** Lends this server's vote to the leader of a term, from now on. */
   lend(term: number): void
-  /** This server leads, and asks for votes in a round of heartbeats. */
+  /** Called on the leader when it starts a round of heartbeats, which asks the followers to lend their votes. */
   startRound(round: number): void
-  /** A majority has answered a round, and so has lent its votes. */
+  /** Called on the leader when a majority has answered a round, and has therefore lent its votes. */
   confirmRound(round: number): void
 }
 
-/** Hears of this server's own leadership. */
+/** Is notified when this server gains or loses leadership. */
 export interface LeadershipListener {
   readonly lease?: VoteLease
-  /** The server leads, and has applied all entries that earlier leaders have committed. */
+  /** The server is leader and has applied every entry that earlier leaders committed. */
   onLeading?(term: number): void
   /** Its leadership has ended, perhaps before `onLeading` was called. */
   onDeposed?(term: number): void

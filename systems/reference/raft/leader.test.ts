@@ -3,7 +3,7 @@ import { TestWorld } from '../shared/testing/test-world.ts'
 import { Leader } from './leader.ts'
 import { Log } from './log.ts'
 
-/** n1 leads n2 and n3 with a log that takes several messages; n4 is to learn it. */
+/** n1 leads n2 and n3, and n4 is a learner. The log is long enough to need several messages. */
 const leading = () => {
   const world = new TestWorld('n1')
   const log = new Log<unknown>(world.storage)
@@ -31,7 +31,7 @@ const leading = () => {
   return { leader, sentTo }
 }
 
-test('an answer that comes twice leads to one message, so duplicates do not multiply', () => {
+test('a duplicated AppendEntries reply does not trigger a second message', () => {
   const { leader, sentTo } = leading()
   const behind = { identity: 'b', term: 1, round: 1, success: false, nextIndex: 1 }
   const ahead = { identity: 'b', term: 1, round: 1, success: true, matchIndex: 64 }
@@ -43,7 +43,7 @@ test('an answer that comes twice leads to one message, so duplicates do not mult
   }
 })
 
-test('a learner that has a part of the log from an earlier leader gets the rest', () => {
+test('the leader starts replicating to a learner that has part of the log from an earlier leader', () => {
   const { leader, sentTo } = leading()
   leader.receiveIdentity('n4', { type: 'Identity', identity: 'd', isEmpty: false })
   expect(sentTo('n4')).toBe(1)

@@ -1,7 +1,13 @@
 /**
- * What a Raft server does while it leads: replicates its log, finds out what is committed, answers clients, and changes
- * the membership one server at a time. Every term that a server leads in has a `Leader` of its own. Section and figure
- * numbers are the Raft paper's; "dissertation" is Ongaro's.
+ * The leader's side of Raft: it replicates the log, advances the commit index, answers clients, and changes the membership
+ * one server at a time. A server creates a new `Leader` for each term in which it leads.
+ *
+ * The leader tracks how much of its log each voter has. An entry is committed once a majority has it and it belongs to the
+ * current term; that also commits all entries before it. For example, if five voters have the log up to indexes 7, 7, 5, 3
+ * and 2, the commit index moves to 5, provided that entry 5 is of this term. A commit costs one round trip to a majority,
+ * including their disk syncs.
+ *
+ * Section and figure numbers refer to the Raft paper; "dissertation" is Ongaro's.
  */
 import type { Body, World } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
@@ -11,11 +17,11 @@ import { applyChange, type Change, isMajority, promote } from './membership.ts'
 import { PendingReads } from './pending-reads.ts'
 
 const HEARTBEAT_MS = 50
-/** How long a read waits for others to share its round of heartbeats, ms. */
+/** How long a read waits so that other reads can share its round of heartbeats, ms. */
 const GATHER_MS = 1
 const BATCH = 64
 
-/** The server that leads. */
+/** The parts of the server that its `Leader` uses. */
 export interface LeadingServer<Command> {
   readonly world: World
   readonly log: Log<Command>
@@ -25,7 +31,7 @@ export interface LeadingServer<Command> {
   readonly lease: VoteLease | undefined
   has(bug: Bug): boolean
   commitUpTo(index: number): void
-  /** An entry of the leader's own term is applied, and so are all that earlier leaders have committed. */
+  /** Called once an entry of the leader's own term is applied, and with it every entry that earlier leaders committed. */
   onCaughtUp(): void
 }
 
@@ -38,7 +44,7 @@ export class Leader<Command, Result> {
   /** Clients that wait for an entry to be applied, by its index. */
   private readonly waiting = new Map<number, Completion<Result | undefined>>()
   private readonly reads = new PendingReads()
-  /** The servers that get the log → their identities; undefined after a change. */
+  /** Cache of the replication targets → their identities; a membership change clears it. */
   private followers: ReadonlyMap<string, string> | undefined
   private lastIndexAtHeartbeat = 0
   private isCaughtUp = false
@@ -48,12 +54,12 @@ export class Leader<Command, Result> {
   constructor(private readonly server: LeadingServer<Command>) {
     this.term = server.currentTerm
     server.world.log(`leads in term ${this.term}`)
-    // An entry of its own term, so that it learns what is committed (section 8).
+    // A new leader learns the commit index by committing a no-op entry of its own term (section 8).
     if (!server.has('RA2')) this.append({ command: null })
     this.sendHeartbeats()
   }
 
-  /** What clients wait for is not decided here any more. */
+  /** Stops leading. The outcome of all pending requests becomes unknown. */
   depose(): void {
     this.isDeposed = true
     this.cancelHeartbeat()
@@ -93,7 +99,7 @@ export class Leader<Command, Result> {
     for (const name of this.findFollowers().keys()) this.replicate(name)
   }
 
-  /** Sends AppendEntries, or InstallSnapshot to a follower that lacks entries which the log no longer has. */
+  /** Sends AppendEntries, or InstallSnapshot if the follower needs entries that have been compacted away. */
   private replicate(name: string): void {
     const { world, log, commitIndex: leaderCommit, has } = this.server
     const { term } = this
@@ -133,7 +139,7 @@ export class Leader<Command, Result> {
       this.nextIndex.set(name, Math.max(this.nextIndexOf(name), matchIndex + 1))
       this.commit()
       this.promoteLearner(name)
-      // Only news lead to a message, or duplicates would multiply.
+      // Send more only if the reply shows progress; otherwise duplicated replies would multiply the traffic.
       if (isNews && this.nextIndexOf(name) <= log.lastIndex) this.replicate(name)
     } else {
       const nextIndex = Math.max(1, Math.min(body.nextIndex as number, this.nextIndexOf(name) - 1))
@@ -168,7 +174,7 @@ export class Leader<Command, Result> {
     this.server.onCaughtUp()
   }
 
-  /** A leader knows the whole commit index only once an entry of its own term is committed. */
+  /** A leader knows the true commit index only once an entry of its own term is committed. */
   private knowsCommitIndex(): boolean {
     const { log, commitIndex } = this.server
     return log.termAt(commitIndex) === this.term
@@ -182,7 +188,7 @@ export class Leader<Command, Result> {
     this.replicateToAll()
   }
 
-  /** Calls back when a majority has confirmed this leader, and everything committed before is applied. */
+  /** Calls back when a majority has confirmed this leader and all entries committed before the call are applied. */
   confirmLeadership(completion: Completion<void>): void {
     const { world, commitIndex } = this.server
     if (this.reads.add(completion, commitIndex)) world.after(GATHER_MS, () => this.sendHeartbeats())
@@ -218,15 +224,15 @@ export class Leader<Command, Result> {
     return true
   }
 
-  /** Only when the last change is committed, which only a leader with a committed entry of its own term knows. */
+  /** The previous change must be committed, and a leader can be sure of that only after committing an entry of its own term. */
   private mayChangeMembership(): boolean {
     const { log, commitIndex, has } = this.server
     return log.configuredAt <= commitIndex && (this.knowsCommitIndex() || has('RA10'))
   }
 
   /**
-   * A learner has started, and may have a part of the log from an earlier leader. It gets the log from the beginning if it
-   * has a new identity.
+   * Handles a learner's announcement that it has started. The learner may have part of the log from an earlier leader. If
+   * its identity is new to this leader, replication starts from the first entry.
    */
   receiveIdentity(name: string, { identity }: Body): void {
     if (!this.server.log.configuration.learners.includes(name)) return
@@ -238,7 +244,7 @@ export class Leader<Command, Result> {
     this.replicate(name)
   }
 
-  /** A learner votes once it has everything that the log had at the last heartbeat. */
+  /** Promotes a learner to voter once it has every entry that the log had at the last heartbeat. */
   private promoteLearner(name: string): void {
     const { configuration } = this.server.log
     const identity = this.learners.get(name)

@@ -1,6 +1,6 @@
 /**
- * A Raft server's log on disk. It also knows the configurations in it, since the last one is in force, committed or
- * not.
+ * A Raft server's on-disk log. It also tracks the configuration entries, because the latest one is in force even before it
+ * is committed.
  */
 import type { Storage } from '../../../harness/index.ts'
 import { type Snapshot, SnapshotLog } from '../shared/logged-machine.ts'
@@ -45,7 +45,7 @@ export class Log<Command = unknown> extends SnapshotLog<Entry<Command>, LogSnaps
     return this.changes.at(-1)?.configuration ?? this.snapshot.configuration
   }
 
-  /** The index of that configuration; the snapshot's when it is in the snapshot. */
+  /** The index of that configuration, or of the snapshot if the snapshot contains it. */
   get configuredAt(): number {
     return this.changes.at(-1)?.index ?? this.snapshot.index
   }

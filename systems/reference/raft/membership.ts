@@ -1,9 +1,8 @@
 /**
- * The members of a Raft cluster. They change one server at a time, so that any majority before a change and any
- * majority after it overlap (Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 4.1). A server is known
- * by its name and by an identity that it draws when it starts with an empty disk. A server that has lost its disk has
- * forgotten its votes and its log, so it is another server with the same name, and must be removed and added again
- * before it counts.
+ * The members of a Raft cluster. They change one server at a time, so any majority before a change overlaps any majority
+ * after it (Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 4.1). A server is identified by its name and by
+ * a random identity that it generates when it starts with an empty disk. A server that has lost its disk has forgotten its
+ * votes and its log, so it counts as a different server and must be removed and added again.
  */
 
 export interface Configuration {

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { TestWorld } from '../shared/testing/test-world.ts'
 import { RaftNode } from './node.ts'
 
-// Found by a hunt of spanner. The sender led again, and took the reply to its old heartbeat for one of its new term.
-test('the refusal of a heartbeat from an earlier term confirms no round', () => {
+// Found by a hunt of spanner: the sender became leader again, and mistook the reply to an old heartbeat for one of its new term.
+test('a follower rejects a heartbeat from an earlier term without confirming its round', () => {
   const world = new TestWorld('n2')
   const machine = { apply: () => null, snapshot: () => null, restore: () => {} }
   const node = new RaftNode(world, machine, { bug: 'none', snapshotAfter: 4, electionMs: 100 })

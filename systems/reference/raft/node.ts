@@ -1,8 +1,14 @@
 /**
- * One server of a Raft group, whatever the group replicates (Ongaro and Ousterhout, "In Search of an Understandable
- * Consensus Algorithm", 2014): elections, and what a follower does with the log entries and snapshots that it receives.
- * leader.ts has what a leader does, membership.ts who belongs to the group, groups.ts how several groups share a node.
- * Section and figure numbers are the paper's.
+ * One server of a Raft group, independent of the state machine that it replicates (Ongaro and Ousterhout, "In Search of an
+ * Understandable Consensus Algorithm", 2014). This file has the elections and the follower's side of replication. See
+ * leader.ts for the leader's side, membership.ts for configurations, and groups.ts for several groups on one node.
+ *
+ * A server that stops hearing from the leader starts a new term and asks for votes. Each server votes once per term, and
+ * only for a candidate whose log is at least as up to date as its own, so the winner has every committed entry. For example,
+ * if n1 commits entry 5 on n1 and n2 and then fails, n2 refuses to vote for n3, which lacks the entry; n3 votes for n2. An
+ * election without a split vote takes one round trip.
+ *
+ * Section and figure numbers refer to the paper.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import type { StateMachine } from '../shared/logged-machine.ts'
@@ -22,7 +28,7 @@ import { type Change, type Configuration, isMajority, isVoter } from './membersh
 
 export class RaftNode<Command, Result> implements LeadingServer<Command> {
   readonly log: Log<Command>
-  /** Tells this server from others that had its name before a disk was lost. */
+  /** Distinguishes this server from earlier ones that had the same name but lost their disk. */
   readonly identity: string
   currentTerm: number
   private votedFor: string | null
@@ -66,7 +72,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
   receive(message: Message): void {
     const { body, src } = message
     const { type, to, term } = body
-    // Sent to an earlier server of this name.
+    // The message was meant for an earlier server of this name.
     if (to !== undefined && to !== this.identity) return
     if (type === 'RequestVote' && !this.mayVote(body)) return
     if (typeof term === 'number' && term > this.currentTerm) this.follow(term, null)
@@ -100,7 +106,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     return this.leads
   }
 
-  /** See `Leader`. @returns false when this server does not lead */
+  /** See `Leader.confirmLeadership`. @returns false when this server does not lead */
   confirmLeadership(completion: Completion<void>): boolean {
     this.leader?.confirmLeadership(completion)
     return this.leads
@@ -111,7 +117,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     return this.leader?.changeMembership(change, completion) ?? false
   }
 
-  /** Whether this server leads, and another one is reachable and has the whole log. */
+  /** Whether this server is the leader, and the named server is reachable and has the whole log. */
   isUpToDate(name: string): boolean {
     return this.leader?.isUpToDate(name) === true
   }
@@ -170,7 +176,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     if (deposed !== undefined) this.listener.onDeposed?.(deposed.term)
   }
 
-  /** The election timeout: the shortest one, and then a random part of it. */
+  /** Waits `electionMs`, stops assuming that there is a leader, and starts an election after up to `electionMs` more. */
   private startElectionTimeout(): void {
     this.cancelElectionTimeout()
     const { electionMs } = this.options
@@ -182,8 +188,9 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
   }
 
   /**
-   * Votes for nobody while there is a leader: removed servers that do not know it would disturb the others for ever
-   * (dissertation, section 4.2.3). `released` is the term whose leader has asked for this election.
+   * A server ignores vote requests while it hears from a leader. Otherwise, servers that do not know that they were removed
+   * would disrupt the cluster forever (dissertation, section 4.2.3). The exception is a leadership transfer: `released` is
+   * the term whose leader asked for this election.
    */
   private mayVote({ released }: Body): boolean {
     if (this.lease?.isFree(released as number | undefined) === false) return false
@@ -288,7 +295,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     else this.world.storage.sync(acknowledge)
   }
 
-  /** @returns what every reply to this leader contains; undefined for a deposed leader, which is refused */
+  /** Follows the sender and returns the common fields of the reply. Refuses a leader of an older term and returns undefined. */
   private followLeader(
     leader: string,
     { term, round }: Pick<AppendEntries<Command>, 'term' | 'round'>,
@@ -296,7 +303,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     const { identity, currentTerm } = this
     const reply = { type: 'AppendEntriesReply', identity, term: currentTerm, round }
     if (term < currentTerm) {
-      // The sender may lead again by now. It would take the old round as a confirmation of rounds that it has not sent yet.
+      // Reply with round 0: the sender may be leader again by now, and would take the old number to confirm unsent rounds.
       this.world.send(leader, {
         ...reply,
         success: false,
@@ -310,7 +317,7 @@ export class RaftNode<Command, Result> implements LeadingServer<Command> {
     return reply
   }
 
-  /** Drops its own entries from the first conflict on. */
+  /** Appends the leader's entries, truncating this server's log at the first conflict. */
   private appendNewEntries(prevLogIndex: number, entries: readonly Entry<Command>[]): void {
     for (const [n, entry] of entries.entries()) {
       const index = prevLogIndex + 1 + n

@@ -1,7 +1,10 @@
 /**
- * Reads that wait until a majority has confirmed that this server still leads. A read is answered from the applied
- * state once a majority has answered a round of heartbeats that was sent after the read arrived (ReadIndex: Ongaro's
- * dissertation, section 6.4).
+ * Linearizable reads without a log entry (ReadIndex: Ongaro's dissertation, section 6.4). The leader answers a read from its
+ * applied state once a majority has acknowledged a round of heartbeats that was sent after the read arrived. This proves
+ * that no newer leader had been elected by then.
+ *
+ * Example: a read arrives during round 7, when the commit index is 40. It is answered once a majority has acknowledged round
+ * 8 and entry 40 is applied. All reads that wait for a round share its one round trip.
  */
 import { extract } from '../shared/world.ts'
 import type { Completion } from './interfaces.ts'
@@ -18,7 +21,7 @@ interface PendingRead {
 export type IsMajority = (others: readonly string[]) => boolean
 
 export class PendingReads {
-  /** The last round of heartbeats. */
+  /** The latest round of heartbeats that was sent. */
   round = 0
   private readonly reads: PendingRead[] = []
   /** The last round that each other voter has answered. */
@@ -51,7 +54,7 @@ export class PendingReads {
     return Math.max(0, ...rounds.filter((round) => isMajority(this.answeredBy(round))))
   }
 
-  /** Whether a voter has answered one of the last rounds. */
+  /** Whether a voter has answered one of the last three rounds. */
   isReachable(voter: string): boolean {
     return (this.answered.get(voter) ?? 0) >= this.round - 2
   }

@@ -39,7 +39,7 @@ describe('raft on three nodes', () => {
     const names = cluster.nodes.map(({ name }) => name)
     const losses = [async () => [], () => cluster.disks!.loseUnsynced(names)]
     for (const [nth, lose] of losses.entries()) {
-      // More than a snapshot holds, so that there is one and entries behind it.
+      // Write more than `snapshot-after` entries, so that recovery needs both a snapshot and the entries after it.
       for (let n = 1; n <= 25; n++)
         await client.invoke({ f: 'write', key: 1, value: 100 * nth + n }, never)
       await cluster.processes!.kill(names)
@@ -50,7 +50,7 @@ describe('raft on three nodes', () => {
     }
   })
 
-  it('elects another leader when the first is partitioned, which follows it afterwards', async () => {
+  it('elects a new leader when the old one is partitioned, and the old one rejoins as a follower', async () => {
     const [leader] = (await cluster.primaries()) as [string]
     const rest = cluster.nodes.map(({ name }) => name).filter((name) => name !== leader)
     const cut = Object.fromEntries(rest.map((name) => [name, [leader]]))

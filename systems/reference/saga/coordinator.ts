@@ -1,7 +1,7 @@
 /**
- * The saga execution component (Garcia-Molina and Salem, "Sagas", 1987). It writes each step to its log before it asks a service
- * for it. After a refusal, a timeout or its own crash, it uses backward recovery (section 4): it compensates all steps that may have run,
- * the last one first.
+ * The saga execution component (Garcia-Molina and Salem, "Sagas", 1987). It logs each step before it asks a service to run
+ * it. After a refusal, a timeout or its own crash, it uses backward recovery (section 4): it compensates every step that may
+ * have run, in reverse order. For example, if step 2 of 3 times out, it undoes step 2 and then step 1.
  */
 import type { Key, Message, Program, SagaCall, World } from '../../../harness/index.ts'
 import { redirect } from '../shared/replies.ts'
@@ -18,7 +18,7 @@ interface LogRecord {
   readonly begun: number
 }
 
-/** After so many timeouts of a step, the saga is aborted. */
+/** The saga is aborted after a step has timed out this many times. */
 const ATTEMPTS = 2
 
 export class Coordinator implements Program {
@@ -29,7 +29,7 @@ export class Coordinator implements Program {
   constructor(
     private readonly world: World,
     private readonly coordinators: readonly string[],
-    /** One for each step. */
+    /** One service per step. */
     private readonly services: readonly string[],
     private readonly bug: Bug | 'none',
   ) {

@@ -8,7 +8,7 @@ import { Participant } from './participant.ts'
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'sagas over three services, with compensation',
-  // No database has a replica.
+  // The databases are not replicated.
   spareDisks: 0,
   sizes: { default: 4, allowed: [4, 5] },
   options: {},

@@ -1,7 +1,7 @@
 /**
- * Clients of the replicated stores. A request carries its client's name and a number, so that a store executes it once
- * however often it arrives. Unlike the clients of other systems, these may therefore retry: they send a request again,
- * to the leader that an answer names or to the next node.
+ * Clients of the replicated stores. Each request carries the client's name and a sequence number, so a store executes it
+ * only once, however often it arrives. Unlike the clients of other systems, these can therefore retry safely: they resend a
+ * request to the leader that a reply names, or else to the next node.
  */
 import {
   type Body,
@@ -26,8 +26,8 @@ const ANSWER_MS = 250
 const RETRY_MS = 30
 
 /**
- * Opens clients of a store that understands commands `Command`.
- * @param reads `own-node` when every node answers reads: then each client reads at its own node first
+ * Opens clients of a store whose commands have the type `Command`.
+ * @param reads `own-node` if every node serves reads; each client then tries its own node first
  */
 export const retryingClient =
   <C extends Call, Command extends { readonly f: string } = StoreCommand>(
@@ -65,7 +65,7 @@ export const openSet = retryingClient((execute: Execute) =>
   }),
 )
 
-/** Asks its own node who leads. */
+/** Opens a client that asks its own node for the current term and leader. */
 export const openLeader = async ({
   cluster,
   node,
@@ -80,14 +80,14 @@ export const openLeader = async ({
   }
 }
 
-/** The nodes that say at this moment that they lead. */
+/** The nodes that currently claim to be leader. */
 export const findLeaders = (cluster: Cluster, signal: AbortSignal): Promise<readonly string[]> =>
   findPrimaries(
     cluster.nodes,
     async ({ name }) => (await askStatus(cluster, name, signal)).leads === true,
   )
 
-/** What nodes, by default all, say about themselves. @throws when one does not answer */
+/** Fetches the status of the given nodes, by default of all. @throws when a node does not answer */
 export const askStatuses = (cluster: Cluster, nodes = cluster.nodes): Promise<readonly Body[]> =>
   Promise.all(nodes.map(({ name }) => askStatus(cluster, name)))
 
@@ -97,7 +97,7 @@ const askStatus = (
   signal: AbortSignal = new AbortController().signal,
 ): Promise<Body> => askOnce(messages!, node, { type: 'status' }, signal, ANSWER_MS)
 
-/** All nodes answer, and the servers follow one leader in one term. */
+/** Readiness check: throws unless all nodes answer, exactly one server is leader, and all servers are in the same term. */
 export const followOneLeader = async (cluster: Cluster): Promise<void> => {
   const answers = await askStatuses(cluster)
   const servers = answers.filter((_, n) => cluster.nodes[n]!.serves)
@@ -107,7 +107,7 @@ export const followOneLeader = async (cluster: Cluster): Promise<void> => {
     throw new Error(`${leaders.length} leaders, ${terms.size} terms`)
 }
 
-/** Sends one request on a connection of its own. */
+/** Sends one request on a new connection, then closes the connection. */
 export const askOnce = async (
   messages: Messages,
   node: string,
@@ -123,7 +123,7 @@ export const askOnce = async (
   }
 }
 
-/** One client of a store that understands commands `C`. */
+/** A client that retries each command until a node executes it or the operation times out. */
 export class RetryingClient<C extends { readonly f: string } = StoreCommand> {
   private readonly name: string
   private readonly nodes: readonly string[]
@@ -131,7 +131,7 @@ export class RetryingClient<C extends { readonly f: string } = StoreCommand> {
   private target: string
   private requests = 0
 
-  /** @param readsAt the node that reads go to first; absent: the one that answered last */
+  /** @param readsAt the node that reads try first; by default, the node that answered last */
   constructor(
     private readonly context: ClientContext,
     private readonly readsAt?: string,
@@ -174,7 +174,7 @@ export class RetryingClient<C extends { readonly f: string } = StoreCommand> {
     }
   }
 
-  /** The leader that the answer names, or else the next node. */
+  /** Switches to the leader that the answer names, or else to the next node. */
   private async chooseTarget({ leader }: Body): Promise<void> {
     const next = this.nodes[(this.nodes.indexOf(this.target) + 1) % this.nodes.length]!
     this.target = typeof leader === 'string' && leader !== this.target ? leader : next
@@ -182,7 +182,7 @@ export class RetryingClient<C extends { readonly f: string } = StoreCommand> {
   }
 }
 
-/** All nodes answer, none says that it is not ready, and so many lead. */
+/** Readiness check: throws unless all nodes answer, none reports that it is not ready, and exactly `count` are leaders. */
 export const requireLeaders =
   (count: number) =>
   async (cluster: Cluster): Promise<void> => {
@@ -194,7 +194,7 @@ export const requireLeaders =
       throw new Error(`waiting for ${unready.map(({ name }) => name).join(', ')}`)
   }
 
-/** Opens clients that send each call as it is, and retry. The result `null` refuses the call. */
+/** Opens retrying clients that send each call unchanged. A `null` result means that the system refused the call. */
 export const forwardingClient = <C extends Call>() =>
   retryingClient<C, C>((execute) => async (call, signal) => {
     const { f, key, value: given } = call
@@ -209,7 +209,7 @@ export class Connections {
 
   constructor(private readonly cluster: Cluster) {}
 
-  /** Sends a request once. Undefined after a refusal or a timeout. @throws when the operation has timed out */
+  /** Sends a request once. Returns undefined after an error or a timeout. @throws when the whole operation has timed out */
   async call<T = object>(
     node: string,
     body: Body,
@@ -223,7 +223,7 @@ export class Connections {
     return answer?.type === 'error' ? undefined : (answer as T | undefined)
   }
 
-  /** Repeats an attempt, with pauses, until it has a result. */
+  /** Retries `attempt`, with pauses, until it returns something other than undefined. */
   async retry<T>(attempt: (nth: number) => Promise<T | undefined>): Promise<T> {
     for (let nth = 0; ; nth++) {
       const result = await attempt(nth)

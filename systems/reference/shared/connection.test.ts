@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { AtMostOnce } from './connection.ts'
 import { TestWorld } from './testing/test-world.ts'
 
-// Found by a hunt: the client heard that its message was refused, and the node delivered the copy.
-test('a copy of a request that a joining node refused is not executed when the node has joined', () => {
+// Found by a hunt: the client was told that its message was refused, but the node then delivered a duplicate of it.
+test('a duplicate of a request that a joining node refused is not executed after the node has joined', () => {
   const world = new TestWorld('n1')
   const atMostOnce = new AtMostOnce(world, 'run')
   const request = { src: 'c1', dest: 'n1', body: { type: 'add', run: 'run', msg_id: 1 } }

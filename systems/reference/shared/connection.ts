@@ -1,7 +1,7 @@
 /**
- * A client's connection to one run of a node, which ends with the process and executes a request at most once, as over
- * TCP. The node refuses requests for an earlier run and ignores copies. Stores whose commands carry no numbers need
- * this: a late copy of a write would undo later writes.
+ * TCP-like connections: each belongs to one run of a node (from process start to crash) and executes a request at most once.
+ * The node refuses requests that were meant for an earlier run, and ignores duplicates. Stores whose commands have no
+ * sequence numbers need this, because a late duplicate of a write would overwrite later writes.
  */
 import {
   type Body,
@@ -17,12 +17,12 @@ import {
 } from '../../../harness/index.ts'
 import { refuse, reply } from './replies.ts'
 
-/** How long a node may take to name its run, ms. */
+/** Timeout of the `hello` handshake, which returns the ID of the node's run, ms. */
 const HELLO_MS = 300
-/** Longer than any operation: the operation's timeout aborts the request, ms. */
+/** Longer than any operation, so that only the operation's own timeout aborts a request, ms. */
 export const NO_TIMEOUT_MS = 600_000
 
-/** The client's end. */
+/** The client side of a connection. */
 class Connection {
   private conversation: Promise<Conversation> | undefined
   private run: string | undefined
@@ -75,19 +75,19 @@ export const throwIfError = (answer: Body): Body => {
   throw isDefinite(answer.code as number) ? new DefiniteError(text) : new Error(text)
 }
 
-/** The node's end. */
+/** The server side of a connection. */
 export class AtMostOnce {
   private readonly seen = new Set<string>()
 
-  /** @param run a name that no other run of any node has */
+  /** @param run a unique ID for this run of the node */
   constructor(
     private readonly world: World,
     private readonly run: string,
   ) {}
 
   /**
-   * Whether the node must execute a request; answers it otherwise. A request that was refused because the node is still
-   * joining counts as seen: a copy of it may arrive later.
+   * Returns whether the node should execute a request. Answers handshakes and refusals itself, and drops duplicates. A
+   * request that is refused while the node is still joining counts as seen, so that a later duplicate is not executed.
    */
   admits(message: Message, isMember = true): boolean {
     const { src, body } = message

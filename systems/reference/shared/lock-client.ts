@@ -1,4 +1,4 @@
-/** Clients of replicated locks: they repeat an attempt until it is granted, and give up after a while. */
+/** Clients of the replicated locks. An acquire polls until the lock is granted or `PATIENCE_MS` has passed. */
 import {
   type Client,
   type ClientContext,
@@ -8,7 +8,7 @@ import {
 import { RetryingClient } from './client.ts'
 import type { LockCommand } from './locks.ts'
 
-/** The pause between two requests of one attempt, ms. */
+/** The polling interval while a client waits for a lock, ms. */
 const RETRY_MS = 100
 /** How long a client waits for a lock, ms. */
 const PATIENCE_MS = 1000
@@ -16,12 +16,12 @@ const PATIENCE_MS = 1000
 export const openLock = async (context: ClientContext): Promise<Client<LockCall>> => {
   const client = new RetryingClient<LockCommand>(context)
   const { cluster } = context
-  /** Lock → the attempt that got it. */
+  /** Lock → the number of the attempt that acquired it. */
   const held = new Map<string, number>()
   let attempts = 0
 
   const acquire = async (key: string, ttlMs: number, signal: AbortSignal): Promise<number> => {
-    // A client that holds the lock already repeats the attempt that got it.
+    // A client that already holds the lock reuses the attempt number with which it acquired it.
     const attempt = held.get(key) ?? ++attempts
     const until = cluster.uptimeMs() + PATIENCE_MS
     while (cluster.uptimeMs() < until) {

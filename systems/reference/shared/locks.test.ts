@@ -5,7 +5,7 @@ import { LockLeases, type LockOrStoreRequest, Locks, StoreWithLocks } from './lo
 
 const key = 'l'
 
-/** Locks, and clients' requests for one of them. */
+/** A fresh state machine, and helpers that send it requests for a single lock. */
 const setUp = () => {
   const locks = new Locks()
   let index = 0
@@ -51,7 +51,7 @@ describe('a replicated lock', () => {
     expect(acquire('a', 2)).toBe(7)
   })
 
-  test('a later attempt of a client ends the earlier one, and no late release ends the later', () => {
+  test('stays with a client’s newer attempt when a late release of its older attempt arrives', () => {
     const { acquire, release, holder } = setUp()
     acquire('a', 1)
     expect(acquire('a', 2)).toBe(2)
@@ -59,7 +59,7 @@ describe('a replicated lock', () => {
     expect(holder()).toBe('a')
   })
 
-  test('skips a client that has not heard of its grant, but not one that has asked again since', () => {
+  test('expires for a client that never polled for its grant, but not for one that has polled since', () => {
     const { locks, acquire, release, expire, holder } = setUp()
     for (const client of ['a', 'b', 'c', 'd', 'e']) acquire(client)
     release('a')
@@ -75,12 +75,12 @@ describe('a replicated lock', () => {
     expect(holder()).toBe('c')
     expire('c', locks.holders()[0]!.toldAt)
     expect(holder()).toBe('d')
-    // Nor was anything heard of e, while b was waited for.
+    // Client e was dropped from the queue, because it did not poll while b had the grant.
     release('d')
     expect(holder()).toBeUndefined()
   })
 
-  test('is the same after a snapshot', () => {
+  test('keeps its holder and its queue through a snapshot', () => {
     const { locks, acquire } = setUp()
     acquire('a')
     acquire('b')
@@ -94,7 +94,7 @@ describe('a replicated lock', () => {
 })
 
 describe('the lease of a replicated lock', () => {
-  /** A node that watches a lock; the test fires its timers. */
+  /** A node that enforces the leases of a lock; the test fires its timers. */
   const watch = () => {
     const machine = new StoreWithLocks()
     const timers: { readonly ms: number; readonly callback: () => void }[] = []
@@ -143,7 +143,7 @@ describe('the lease of a replicated lock', () => {
     expect(holder()).toBeUndefined()
   })
 
-  test('does not end early for a holder that has heard of its grant', () => {
+  test('does not end early for a holder that has polled for its grant', () => {
     const { timers, acquire, holder } = watch()
     for (const client of ['a', 'b']) acquire(client)
     timers[0]!.callback()

@@ -1,8 +1,11 @@
 /**
- * Replicated locks as a deterministic state machine: who holds each lock, and who waits for it. Clients repeat an
- * attempt until it is granted or they give up. An attempt that was released or given up is over: a late copy of it
- * acquires nothing. The index of the request that got the lock is its fencing token (Kleppmann, "How to do distributed
- * locking", 2016).
+ * Replicated locks as a deterministic state machine. Each lock has a queue: the first client holds the lock and the others
+ * wait. A client numbers its attempts and polls with the same number until it gets the lock or gives up. Once an attempt is
+ * released or abandoned, a late duplicate of it acquires nothing. The fencing token is the index of the request that caused
+ * the grant (Kleppmann, "How to do distributed locking", 2016).
+ *
+ * Example: request 1, a's acquire, returns token 1. Request 2, b's acquire, returns null. Request 3, a's release, passes the
+ * lock to b, whose next poll returns token 3.
  */
 
 import type { World } from '../../../harness/index.ts'
@@ -17,7 +20,7 @@ export type LockCommand =
       readonly ttlMs: number
     }
   | { readonly f: 'release'; readonly key: string; readonly attempt: number }
-  /** Ends a grant, unless its client has heard of it again since `toldAt`. */
+  /** Revokes a grant, unless the holder has renewed it since the request `toldAt`. */
   | {
       readonly f: 'expire'
       readonly key: string
@@ -30,24 +33,24 @@ export interface Claimant {
   readonly client: string
   readonly attempt: number
   readonly ttlMs: number
-  /** Index of the request that last told it that it holds the lock; 0 when none has. */
+  /** Index of the last request that told the client that it holds the lock; 0 if it has not been told yet. */
   readonly toldAt: number
-  /** Index of its last request. */
+  /** Index of the client's last request. */
   readonly askedAt: number
 }
 
 interface Lock {
   /** The fencing token of the last grant. */
   readonly token: number
-  /** The first one holds the lock. */
+  /** The first client holds the lock; the others wait. */
   readonly queue: readonly Claimant[]
 }
 
-/** What the outcome of a request depends on besides the request itself. */
+/** The inputs, besides the request itself, that determine a request's outcome. */
 export interface Position {
   /** The request's index in the order of all requests. */
   readonly index: number
-  /** In [0, 1): which of the waiting clients gets a lock that becomes free; 0 is the first. */
+  /** In [0, 1): selects the waiting client that gets a released lock; 0 selects the first. */
   readonly choice: number
 }
 
@@ -55,7 +58,7 @@ const FREE: Lock = { token: 0, queue: [] }
 
 export class Locks {
   private locks = new Map<string, Lock>()
-  /** Each client's last attempt that is over. */
+  /** Client → the number of its last attempt that has ended. */
   private ended = new Map<string, number>()
 
   apply(client: string, command: LockCommand, position: Position): Result {
@@ -111,7 +114,7 @@ export class Locks {
     const { token, queue } = this.locks.get(key) ?? FREE
     const [holder, ...rest] = queue
     if (holder?.client !== client || holder.toldAt !== toldAt) return
-    // The holder never heard of its grant: waiting clients that were silent for as long are gone, too.
+    // If the holder never polled for its grant, also drop the waiters that have not polled since that grant.
     const alive = toldAt > 0 ? rest : rest.filter(({ askedAt }) => askedAt > token)
     this.locks.set(key, { token, queue: [holder, ...alive] })
     this.end(key, client, attempt, position)
@@ -165,27 +168,27 @@ export class StoreWithLocks {
   }
 }
 
-/** How soon a client must hear that it holds the lock, ms. */
+/** How soon a waiting client must poll after the lock has passed to it, ms. */
 const HEAR_MS = 300
 
 /**
- * Takes locks back from holders that keep them too long, because they may have crashed. A node that has seen a client
- * hold a lock for the agreed time proposes to end the grant, as a request like any other. It counts steady time from
- * when it saw the client told, which is after the client had asked, so a lease never ends too early, whatever wall
- * clocks show. A client that does not ask again in time to hear of its grant loses its turn much sooner.
+ * Revokes locks whose lease has run out, because the holder may have crashed. A node that has seen a client hold a lock for
+ * its TTL proposes an `expire` request, which is ordered like any other. The timer uses the monotonic clock and starts when
+ * the node applies the grant, which is after the client asked, so a lease never ends early, whatever the wall clocks show. A
+ * waiter that does not poll for its grant within `HEAR_MS` loses its turn.
  */
 export class LockLeases {
-  /** Grants whose time is running. */
+  /** Grants whose lease timer is running. */
   private readonly running = new Set<string>()
 
-  /** @param propose puts a request into the order of all requests */
+  /** @param propose submits a request to the total order */
   constructor(
     private readonly world: World,
     private readonly machine: StoreWithLocks,
     private readonly propose: (request: LockOrStoreRequest) => void,
   ) {}
 
-  /** Starts the lease of every new holder. To be called after each request. */
+  /** Starts a lease timer for every new or renewed grant. Call it after each request. */
   startLeases(): void {
     for (const { key, ...holder } of this.machine.holders()) {
       const name = grantName(holder)
@@ -195,7 +198,7 @@ export class LockLeases {
       this.world.after(toldAt > 0 ? ttlMs : HEAR_MS, () => {
         this.running.delete(name)
         const isHeld = this.machine.holders().some((one) => grantName(one) === name)
-        // Locks recognize a request by its attempt, so it needs no number.
+        // Locks deduplicate by attempt, so the request needs no sequence number.
         if (isHeld)
           this.propose({ client, number: 0, command: { f: 'expire', key, attempt, toldAt } })
       })

@@ -5,16 +5,16 @@ export interface Snapshot {
   /** The last entry that the state includes. */
   readonly index: number
   readonly state: unknown
-  /** The view or epoch in which another server sent the state; 0 when this server never had one. */
+  /** The view or epoch in which the state was installed; 0 if this server has never had a state. */
   readonly since?: number
 }
 
-/** Nothing is logged before the first state. */
+/** Placeholder until the first state is installed. Nothing is logged before that. */
 const NO_STATE = { since: 0, index: 0, state: null }
 
 /**
- * A log on disk whose beginning is replaced by a snapshot. Every snapshot has a log file of its own, so writing the
- * snapshot replaces everything before it in one atomic step.
+ * An on-disk log whose prefix is replaced by a snapshot. Each snapshot has its own log file, so writing the snapshot
+ * switches to the new file in one atomic step.
  */
 export class SnapshotLog<Entry, S extends Snapshot = Required<Snapshot>> {
   snapshot: S
@@ -36,7 +36,7 @@ export class SnapshotLog<Entry, S extends Snapshot = Required<Snapshot>> {
     return this.entries[index - this.snapshot.index - 1]
   }
 
-  /** At most `count` entries from `index` up to `to`; none when the snapshot has replaced the first of them. */
+  /** At most `count` entries from `index` up to `to`; empty if the entry at `index` has been compacted away. */
   from(index: number, count = this.entries.length, to = this.lastIndex): readonly Entry[] {
     const start = index - this.snapshot.index - 1
     if (start < 0 || to < index) return []
@@ -58,7 +58,7 @@ export class SnapshotLog<Entry, S extends Snapshot = Required<Snapshot>> {
 
   /** Replaces the entries up to `snapshot.index`. */
   compact(snapshot: Omit<S, 'since'>): void {
-    // It would write the same file again, and a power failure could take half of it.
+    // Compacting at the same index would rewrite the current file in place, and a power failure could lose part of it.
     if (snapshot.index === this.snapshot.index) return
     this.replace({ ...this.snapshot, ...snapshot }, this.from(snapshot.index + 1))
   }
@@ -78,7 +78,7 @@ export class SnapshotLog<Entry, S extends Snapshot = Required<Snapshot>> {
 
 const fileOf = ({ since = 0, index }: Snapshot): string => `log-${since}-${index}`
 
-/** The same commands in the same order lead every replica to the same state. */
+/** A deterministic state machine: replicas that apply the same commands in the same order reach the same state. */
 export interface StateMachine<Command, Result> {
   apply(command: Command): Result
   snapshot(): unknown
@@ -88,10 +88,10 @@ export interface StateMachine<Command, Result> {
 export class LoggedMachine<Entry, Result> {
   readonly log: SnapshotLog<Entry>
   applied: number
-  /** The last entry that is safe on disk. */
+  /** The index of the last entry that is synced to disk. */
   synced = 0
 
-  /** @param onApplied is told the result of each entry that `applyUpTo` applies */
+  /** @param onApplied receives the result of each entry that `applyUpTo` applies */
   constructor(
     private readonly storage: Storage,
     private readonly machine: StateMachine<Entry, Result>,
@@ -102,12 +102,12 @@ export class LoggedMachine<Entry, Result> {
     this.applied = this.log.snapshot.index
   }
 
-  /** Whether it ever had a state: a server that lost its disk has none. */
+  /** False for a server that is new or has lost its disk. */
   get hasState(): boolean {
     return this.log.snapshot.since > 0
   }
 
-  /** Replaces everything by a state that another server has sent. */
+  /** Replaces the log and the state with a state that another server has sent. */
   install(snapshot: Required<Snapshot>): void {
     this.log.replace(snapshot)
     this.machine.restore(snapshot.state)
@@ -115,7 +115,7 @@ export class LoggedMachine<Entry, Result> {
     this.synced = 0
   }
 
-  /** Calls back when the log is safe on disk, unless another state has replaced it. */
+  /** Calls back when the log is synced, unless another state has been installed in the meantime. */
   sync(then: () => void): void {
     const { lastIndex, snapshot } = this.log
     this.storage.sync(() => {

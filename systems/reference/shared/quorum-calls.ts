@@ -1,16 +1,16 @@
 /**
- * Calls to several nodes of which a quorum must answer. Messages may be lost, so silent nodes are asked again; each
- * node's answer counts once. A node that has lost its disk begins a new incarnation, and its earlier answers no longer
- * count.
+ * Sends a request to several nodes and waits for a quorum of replies. Messages may be lost, so the request is resent to
+ * nodes that have not replied; each node's reply counts once. A node that has lost its disk starts a new incarnation, and
+ * the replies of its earlier incarnation no longer count.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { randomStart } from './world.ts'
 
 /** Silent nodes are asked again after this time, ms. */
 const RETRY_MS = 150
-/** A node that missed a call counts as away for this time, ms. */
+/** A node that has missed a call is considered unavailable for this long, ms. */
 const AWAY_MS = 1000
-/** Time for a node to say that it is the incarnation in question, ms. Then the question must be asked again. */
+/** How long a node has to confirm its incarnation, ms. After that, the check must be started again. */
 const IDENTIFY_MS = 1000
 
 export interface QuorumCall {
@@ -18,7 +18,7 @@ export interface QuorumCall {
   readonly body: (target: string) => Body
   readonly quorum: number
   readonly done: (replies: ReadonlyMap<string, Body>) => void
-  /** Gives up after this time, ms; absent: never. */
+  /** The call fails after this time, ms. By default it never times out. */
   readonly timeoutMs?: number
   readonly failed?: (replies: ReadonlyMap<string, Body>) => void
   /** Nodes to ask in place of silent targets. */
@@ -37,10 +37,10 @@ const nothing = (): void => {}
 export class QuorumCalls {
   private readonly open = new Map<number, OpenCall>()
   private readonly incarnations = new Map<string, string>()
-  /** Node → the last question that its present incarnation has answered. */
+  /** Node → the sequence number of the last `identify` request that it has answered. */
   private readonly identified = new Map<string, number>()
   private questions = 0
-  /** Calls that each node missed lately. */
+  /** Node → how often it has missed a call in the last `AWAY_MS`. */
   private readonly missed = new Map<string, number>()
   private last: number
 
@@ -63,7 +63,7 @@ export class QuorumCalls {
     })
   }
 
-  /** A reply to a call: it carries `call` and the sender's `incarnation`. */
+  /** Handles a reply, which carries the ID of its `call` and the sender's `incarnation`. */
   receiveReply(message: Message): void {
     const { src, body } = message
     const id = body.call as number
@@ -74,7 +74,7 @@ export class QuorumCalls {
     this.settle(id, call)
   }
 
-  /** Whether a message comes from its sender's present incarnation. */
+  /** Whether a message comes from its sender's current incarnation. */
   isCurrent({ src, body }: Message): boolean {
     return !this.incarnations.has(src) || this.incarnations.get(src) === body.incarnation
   }
@@ -84,9 +84,9 @@ export class QuorumCalls {
   }
 
   /**
-   * A node says that it has lost its disk and begun a new incarnation. The message may be so late that the node has lost its
-   * disk again, so the node is asked: only its present incarnation answers `identify`. Calls back when it has, and when
-   * its earlier answers no longer count.
+   * Handles a node's announcement that it has lost its disk and started a new incarnation. The announcement may be stale,
+   * since the node may have lost its disk again, so it is verified with `identify`, which only that incarnation answers.
+   * Calls back after the answer, once the node's earlier replies have been discarded.
    */
   noteIncarnation(node: string, incarnation: string, then: () => void): void {
     if (this.incarnations.get(node) === incarnation) {

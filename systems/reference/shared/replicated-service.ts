@@ -9,7 +9,7 @@ const options = { bug: 'none', electionMs: 150, snapshotAfter: 500 } as const
 
 export class ReplicatedService<Command, Result> {
   private readonly raft: RaftNode<Command, Result>
-  /** Whether this replica leads and has applied all that earlier leaders have committed. */
+  /** Whether this replica is the leader and has applied every entry that earlier leaders committed. */
   isServing = false
 
   constructor(
@@ -29,7 +29,7 @@ export class ReplicatedService<Command, Result> {
     })
   }
 
-  /** Handles Raft's messages, and sends requests on to the leader. @returns whether the caller must serve the message */
+  /** Handles Raft and status messages, and redirects clients to the leader. @returns whether the caller must serve the message */
   admits(message: Message): boolean {
     const { type, msg_id } = message.body
     if (type === 'status') reply(this.world, message, { type: 'status_ok', leads: this.isServing })
@@ -47,7 +47,7 @@ export class ReplicatedService<Command, Result> {
     })
   }
 
-  /** Whether this replica still leads. Then its state is the latest. */
+  /** Confirms with a majority that this replica is still the leader, and hence that its state is current. */
   confirm(): Task<boolean> {
     return waitFor<boolean>((resume) => {
       const lost = () => resume(false)
@@ -56,7 +56,7 @@ export class ReplicatedService<Command, Result> {
   }
 }
 
-/** Another node's connection to such a service. */
+/** A client through which another node calls a `ReplicatedService`. */
 export class ServiceClient {
   private target: string
 

@@ -1,4 +1,4 @@
-/** What nodes answer to their clients. */
+/** Helpers for a node's replies to clients. */
 import {
   type Body,
   type ErrorName,
@@ -21,7 +21,7 @@ export const replyResult = (world: World, message: Message, { value, swapped }: 
 export const refuse = (world: World, message: Message, error: ErrorName, text: string): void =>
   world.send(message.src, refusal(message, error, text))
 
-/** Refuses a request, and names the node that serves it, if that is known. */
+/** Refuses a request, and names the leader if it is known. */
 export const redirect = (
   world: World,
   message: Message,
@@ -36,7 +36,7 @@ export const redirect = (
 export const replyUnknown = (world: World, message: Message): void =>
   refuse(world, message, 'timeout', 'the outcome is unknown here')
 
-/** Clients that wait for the result of a log entry, by its index. */
+/** Clients that wait for the result of a log entry, by log index. */
 export class WaitingClients {
   private readonly requests = new Map<number, Message>()
 
@@ -46,20 +46,20 @@ export class WaitingClients {
     this.requests.set(index, request)
   }
 
-  /** Answers the client of an entry, if one waits here and there is a result. */
+  /** Sends an entry's result to its client, if that client is waiting at this node. */
   answer(index: number, result: Result | undefined): void {
     const request = this.requests.get(index)
     this.requests.delete(index)
     if (request !== undefined && result !== undefined) replyResult(this.world, request, result)
   }
 
-  /** Tells all that the outcomes are unknown. */
+  /** Tells all waiting clients that their outcome is unknown. */
   giveUp(): void {
     for (const request of this.requests.values()) replyUnknown(this.world, request)
     this.requests.clear()
   }
 
-  /** Forgets all; they retry. */
+  /** Drops all waiting clients without a reply; they time out and retry. */
   clear(): void {
     this.requests.clear()
   }

@@ -13,7 +13,7 @@ export type Command =
   /** Returns the length of the list. */
   | { readonly f: 'append'; readonly key: string; readonly value: Json }
 
-/** The numbers of one client's requests increase. */
+/** A command with its client's name and sequence number. Each client's numbers increase. */
 export interface Request<C = Command> {
   readonly client: string
   readonly number: number
@@ -23,7 +23,7 @@ export interface Request<C = Command> {
 export interface Result {
   /** What the command read or wrote. */
   readonly value: Json
-  /** Whether a compare-and-set took place. */
+  /** Whether a compare-and-set succeeded. */
   readonly swapped?: boolean
 }
 
@@ -32,7 +32,7 @@ export class Store {
   private values = new Map<string, Json>()
   private sessions = new Map<string, { readonly number: number; readonly result: Result }>()
 
-  /** @param remembersRequests whether a retried request is recognized */
+  /** @param remembersRequests whether retried requests are deduplicated */
   constructor(private readonly remembersRequests = true) {}
 
   apply({ client, number, command }: Request): Result {
@@ -43,7 +43,7 @@ export class Store {
     return result
   }
 
-  /** Null when nothing was ever written. */
+  /** Returns null if the key was never written. */
   read(key: string): Json {
     return copyOf(this.values.get(key) ?? null)
   }

@@ -1,4 +1,4 @@
-/** What all reference systems declare in the same way: their containers, the option `bug`, and their servers. */
+/** The parts that all reference systems have in common: their containers, the `bug` option, and their servers. */
 import {
   defineSystem,
   type Option,
@@ -29,7 +29,7 @@ export interface LogOptions<Bug> {
 
 /** The options of a node that takes part in elections. */
 export interface ElectionOptions<Bug> extends LogOptions<Bug> {
-  /** The shortest election timeout, ms. Each is drawn anew and is at most twice as long. */
+  /** The shortest election timeout, ms. Each timeout is drawn at random between this and twice this. */
   readonly electionMs: number
 }
 
@@ -64,7 +64,7 @@ interface Declaration<Bug extends string, O extends Options>
 /**
  * Declares a reference system. Its containers run the same program as the simulation.
  * @param file the file that exports the system: `import.meta.filename`
- * @param bugs the seeded bugs, of which `--bug` builds one in
+ * @param bugs the seeded bugs, of which `--bug` enables one
  */
 export const defineReferenceSystem = <Bug extends string, const O extends Options>(
   file: string,
@@ -97,7 +97,7 @@ export const servers = serversNamed('n')
 export const namesWithRole = (peers: readonly Peer[], role: string): readonly string[] =>
   peers.filter((peer) => peer.role === role).map(({ name }) => name)
 
-/** Log entries after which a snapshot replaces them. Hunts draw one of the values; the last is the default. */
+/** The option for how many log entries trigger a snapshot. Hunts draw one of the values; the last is the default. */
 export const snapshotOption = (...values: readonly number[]) =>
   ({
     type: 'integer',
@@ -118,6 +118,6 @@ export const electionOption = {
   drawn: [50, 150],
 } as const satisfies Option
 
-/** The nodes `<prefix>1`, `<prefix>2`, … with a role, which are no client's home. */
+/** Nodes `<prefix>1`, `<prefix>2`, … with the given role, to which no client is assigned. */
 export const backEnds = (prefix: string, role: string, count: number) =>
   serversNamed(prefix)(count).map(({ name }) => ({ name, role, serves: false }))

@@ -9,7 +9,7 @@ import { randomStart } from './world.ts'
 type Wait = (resume: (value?: unknown) => void) => void
 export type Task<T = void> = Generator<Wait, T, unknown>
 
-/** How long a call waits for its answer, unless it says otherwise; ms. */
+/** The default timeout of a call, ms. */
 const ANSWER_MS = 200
 
 /** Waits until `resume` is called. Only its first call counts. */
@@ -47,7 +47,7 @@ export const allOf = <T>(tasks: readonly Task<T>[]): Task<readonly T[]> =>
       })
   })
 
-/** Lets tasks pass one at a time, in the order of their arrival. */
+/** Runs tasks one at a time, in FIFO order. */
 export class Mutex {
   private readonly queue: (() => void)[] = [];
 
@@ -60,7 +60,7 @@ export class Mutex {
   }
 }
 
-/** The fields of a successful answer; undefined refuses the request, or says that no answer came. */
+/** The fields of a successful reply; undefined stands for a refusal or a timeout. */
 export type Answer<T = object> = T | undefined
 
 /** Timers, the disk and remote procedure calls, as tasks. */
@@ -78,7 +78,7 @@ export class Tasks {
     return waitFor((resume) => this.world.after(ms, resume))
   }
 
-  /** For the one main loop of a node: sleeps until `wake` is called, or has been since the last time. */
+  /** Sleeps until `wake` is called, at most `mostMs`. A `wake` since the last `idle` also counts. Only one task may call this. */
   *idle(mostMs: number): Task {
     let cancel = (): void => {}
     yield* waitFor((resume) => {
@@ -104,7 +104,7 @@ export class Tasks {
     return answer?.type === 'error' ? undefined : (answer as Answer<T>)
   }
 
-  /** As `call`, but returns refusals too. */
+  /** Like `call`, but also returns error replies. */
   *ask(dest: string, body: Body, withinMs = ANSWER_MS): Task<Answer<Body>> {
     const msg_id = this.nextCall++
     const cancel = this.world.after(withinMs, () => this.calls.get(msg_id)?.())

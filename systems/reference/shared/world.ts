@@ -1,18 +1,18 @@
-/** Small helpers of the nodes. */
+/** Small helpers for node programs. */
 import type { World } from '../../../harness/index.ts'
 
 /** All nodes but this one. */
 export const peersOf = ({ nodes, self }: Pick<World, 'nodes' | 'self'>): readonly string[] =>
   nodes.filter((name) => name !== self)
 
-/** A number to count requests from: late answers to an earlier run of this node match none of this run. */
+/** A random first request ID, so that late replies to an earlier run of this node match no request of this run. */
 export const randomStart = ({ random }: World): number => Math.floor(random() * 2 ** 40)
 
-/** A name for this run, or this incarnation, of the node that no other has. */
+/** A unique name for this run or incarnation of the node. */
 export const uniqueName = (world: World): string =>
   `${world.self}.${randomStart(world).toString(36)}`
 
-/** Removes the items that fit from a list, such as requests that can now be answered. @returns them in their order */
+/** Removes the matching items from a list, such as requests that can now be answered. @returns the removed items, in order */
 export const extract = <T>(items: T[], fits: (item: T) => boolean): readonly T[] => {
   const found = items.filter(fits)
   if (found.length > 0)

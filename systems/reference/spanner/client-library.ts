@@ -1,8 +1,8 @@
 /**
- * Runs transactions for a server's clients, like the client library of the paper (Corbett and others 2012, sections
- * 4.1.4 and 4.2). A read-only transaction reads as of TT.now().latest, without locks. A read-write transaction locks
- * what it reads at the leaders of the groups. Its writes come with the commit, which goes to the leaders of all groups
- * that take part; one of them coordinates.
+ * Runs transactions on behalf of a server's clients, like the paper's client library (Corbett and others 2012, sections
+ * 4.1.4 and 4.2). A read-only transaction reads as of TT.now().latest, without locks. A read-write transaction takes read
+ * locks at the group leaders. Its writes are sent with the commit to the leaders of all participating groups, one of which
+ * coordinates.
  */
 import { type Body, errorCodes, type Message, type World } from '../../../harness/index.ts'
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
@@ -27,7 +27,7 @@ const SWEEP_MS = 1000
 /** Longer than a commit takes without faults, ms. */
 const COMMIT_MS = 350
 
-/** The locks of a transaction at a group, and the leader's term in which it got them. */
+/** A transaction's locks in one group, and the term of the leader that granted them. */
 interface HeldLocks {
   readonly term: number
   readonly locks: readonly LockRequest[]
@@ -40,12 +40,12 @@ interface Transaction {
   readonly stamp: number
   /** By group. */
   readonly held: Map<string, HeldLocks>
-  /** The last request to commit. */
+  /** The client's latest commit request. */
   commitRequest: Message | undefined
-  /** The answer to it, once there is an outcome. */
+  /** The reply to that request, once the outcome is known. */
   outcome: Body | undefined
   lastRequestAt: number
-  /** Withdraw its open requests. */
+  /** Functions that cancel the transaction's pending requests. */
   readonly cancels: Set<() => void>
 }
 
@@ -71,7 +71,7 @@ export class ClientLibrary {
     else if (request.type === 'commit') this.commit(message, request)
     else if (request.type === 'abort') {
       const transaction = this.transactions.get(request.transaction)
-      // After a request to commit, only the coordinator may abort.
+      // Once the client has requested the commit, only the coordinator may abort.
       if (transaction !== undefined && transaction.commitRequest === undefined)
         this.abort(transaction, 'the client has given the transaction up')
     }
@@ -177,7 +177,7 @@ export class ClientLibrary {
 
   private commitParts(transaction: Transaction, writes: readonly Write[]): void {
     const { owner, held } = transaction
-    // The first group coordinates: one that is written, if there is any.
+    // The first group coordinates. It is a group with writes, if there is one.
     const groups = new Set([...writes.map(([key]) => groupOf(key)), ...held.keys()])
     const [coordinator, ...participants] = groups
     for (const group of groups) {
@@ -214,7 +214,7 @@ export class ClientLibrary {
     if (commitRequest !== undefined) reply(this.world, commitRequest, transaction.outcome)
   }
 
-  /** The transaction that a request names; refuses the request if that has ended. */
+  /** Looks up the request's transaction. Refuses the request if the transaction has ended or is unknown. */
   private findOpen(message: Message): Transaction | undefined {
     const transaction = this.transactions.get(message.body.transaction as string)
     if (transaction !== undefined && transaction.outcome === undefined) {

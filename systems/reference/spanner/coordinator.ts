@@ -1,13 +1,16 @@
 /**
- * The coordinator of two-phase commit: the leader of one of the groups that take part (Corbett and others 2012,
- * section 4.2.1). Its decision is replicated, so the participants wait only as long as the group is down. A vote for a
- * transaction that no client has committed here leads to its abort.
+ * The coordinator of two-phase commit, which is the leader of one of the participating groups (Corbett and others 2012,
+ * section 4.2.1). It takes its write locks, collects the votes, picks a commit timestamp no smaller than any prepare
+ * timestamp, and replicates its decision. After the commit wait it tells the client and the participants.
+ *
+ * Because the decision is replicated, participants block only while this group is unavailable. If a vote arrives but the
+ * client's commit request does not, the transaction times out and aborts.
  */
 import { locksFor } from '../shared/transactions/lock-table.ts'
 import type { Asker, LeaderContext } from './leader-context.ts'
 import type { Commit, Outcome, Vote } from './messages.ts'
 
-/** How long it waits for locks and votes, ms. */
+/** How long the coordinator waits for locks and votes, ms. */
 const TIMEOUT_MS = 700
 
 interface Coordination {
@@ -55,7 +58,7 @@ export class Coordinator {
     }
   }
 
-  /** Undefined if the transaction is decided: then the asker gets the outcome. */
+  /** Returns the transaction's state. If it is already decided, sends the outcome to `asker` and returns undefined. */
   private findOpen(transaction: string, from: string, asker: Asker): Coordination | undefined {
     const outcome = this.leader.tablet.outcomeOf(transaction)
     if (outcome !== undefined) {

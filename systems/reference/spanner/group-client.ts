@@ -1,6 +1,6 @@
 /**
- * Asks the leaders of groups. A server that does not lead names the leader. A request is sent again until it is
- * answered or withdrawn, so it may arrive twice.
+ * Sends requests to group leaders, and follows redirects from other replicas. A request is resent until it is answered or
+ * cancelled, so it may arrive more than once.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { uniqueName } from '../shared/world.ts'
@@ -31,7 +31,7 @@ export class GroupClient {
     this.run = uniqueName(world)
   }
 
-  /** @returns a function that withdraws the request */
+  /** @returns a function that cancels the request */
   ask(group: string, request: GroupRequest, answered: (answer: unknown) => void): () => void {
     const id = `${this.run}/${++this.requests}`
     const target = this.leaders.get(group) ?? replicasOf(group, this.world.nodes)[0]!
@@ -40,7 +40,7 @@ export class GroupClient {
     return () => this.end(id)
   }
 
-  /** Sends a request once, without an answer, if a leader is known. */
+  /** Sends a request once, if a leader is known, and expects no reply. */
   tell(group: string, request: GroupRequest): void {
     const target = this.leaders.get(group)
     if (target !== undefined)
@@ -51,7 +51,7 @@ export class GroupClient {
       })
   }
 
-  /** @returns whether the message was for it */
+  /** @returns whether the message was a reply for this client */
   receive({ src, body }: Message): boolean {
     if (body.type !== 'answer' && body.type !== 'redirect') return false
     const id = body.id as string

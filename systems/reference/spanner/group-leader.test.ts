@@ -12,7 +12,7 @@ import { Tablet } from './tablet.ts'
 import { Timestamps } from './timestamps.ts'
 import { TrueTime } from './true-time.ts'
 
-/** A leader that has its lease from now on. */
+/** A leader whose lease has just begun. */
 const leading = () => {
   const world = new TestWorld('n1')
   const time = new TrueTime(world, { mostMs: 500 })

@@ -1,7 +1,6 @@
 /**
- * What a server does for a group in one term that it leads: locks, timestamps, reads, and two-phase commit (Corbett and
- * others 2012, section 2.1: each leader has a lock table and a transaction manager). All of it is in memory, and ends
- * with the term.
+ * A group's leader for one term: locks, timestamps, reads, and two-phase commit (Corbett and others 2012, section 2.1: each
+ * leader has a lock table and a transaction manager). This state is kept in memory and discarded when the term ends.
  */
 import type { World } from '../../../harness/index.ts'
 import type { RaftNode } from '../raft/node.ts'
@@ -62,7 +61,7 @@ export class GroupLeader implements LeaderContext {
     this.participant.start()
   }
 
-  /** Whether it has its lease, and is not about to abdicate. */
+  /** Whether this leader holds its lease and is not abdicating. */
   get serves(): boolean {
     return !this.isAbdicating && this.replica.leases.covers(Number.NEGATIVE_INFINITY)
   }
@@ -81,7 +80,7 @@ export class GroupLeader implements LeaderContext {
     if (!this.hasEnded) this.reads.answerSafe()
   }
 
-  /** Serves no more, and calls back when the next leader may begin. */
+  /** Stops serving, and calls back when the next leader may safely take over. */
   abdicate(then: () => void): void {
     this.isAbdicating = true
     this.stamps.close(() => {

@@ -1,4 +1,4 @@
-/** A Spanner-style database: groups on several servers, and transactions over them. */
+/** A Spanner-style database: replicated groups on several servers, and transactions that span them. */
 
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders } from '../shared/client.ts'
@@ -14,7 +14,7 @@ const strict = {
     '"if the start of a transaction T2 occurs after the commit of a transaction T1, then the commit timestamp of T2 must be ' +
     'greater than the commit timestamp of T1": external consistency, for transactions with locks and for snapshots (Corbett and ' +
     'others 2012, section 4.1.2)',
-  // Leases expire, leaders are elected, and prepared transactions get their outcomes.
+  // Allow time for leases to expire, for elections, and for prepared transactions to be resolved.
   progressMs: 3500,
 } as const
 const linearizable = { ...strict, model: 'linearizable' } as const

@@ -1,4 +1,4 @@
-/** What the parts of a group's leader share, in one term. */
+/** The state that the components of a group's leader share during one term. */
 import type { World } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
 import type { GroupClient } from './group-client.ts'
@@ -16,15 +16,15 @@ export interface LeaderContext {
   readonly stamps: Timestamps
   readonly groupClient: GroupClient
   has(bug: Bug): boolean
-  /** Replicates a command. Calls back when it is applied, but not after the end of the term. */
+  /** Replicates a command. Calls back when it is applied, unless the term has ended. */
   propose(command: Command, done: (outcome: Outcome) => void): void
-  /** Like `World.after`, but not after the end of the term. */
+  /** Like `World.after`, but does not fire once the term has ended. */
   after(ms: number, callback: () => void): void
-  /** Readers may see something new. */
+  /** Signals that waiting reads may now be answerable. */
   onChange(): void
 }
 
-/** Who has asked. A repeated request has the same key. */
+/** The sender of a request. A retried request has the same key. */
 export interface Asker {
   readonly key: string
   answer(answer: unknown): void

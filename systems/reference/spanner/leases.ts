@@ -1,8 +1,13 @@
 /**
- * Leases of leaders (Corbett and others 2012, section 4.1.1 and appendix A). A server lends its vote to a leader for
- * `LEASE_MS`. The leader counts from the earliest time at which it may have asked, the voter from the latest, so the
- * leases of two leaders do not overlap. Votes are kept in memory: after a start, the vote counts as lent just now. A
- * leader that abdicates releases the votes of its term.
+ * Leader leases (Corbett and others 2012, section 4.1.1 and appendix A). With each heartbeat, a server lends its vote to the
+ * leader for `LEASE_MS`. The leader counts from the earliest time at which it may have sent the heartbeat, and the voter
+ * from the latest time at which it may have received it, so the leases of two leaders never overlap.
+ *
+ * Example: the leader sends at TrueTime [100, 110] and a voter receives at [105, 120]. The lease ends at 700, and the voter
+ * votes for no other server until 720 has certainly passed.
+ *
+ * Lent votes are kept only in memory, so a restarted server assumes that it has just lent its vote. A leader that abdicates
+ * releases the votes of its term.
  */
 import type { World } from '../../../harness/index.ts'
 import type { VoteLease } from '../raft/interfaces.ts'
@@ -10,13 +15,13 @@ import type { Bug } from './bugs.ts'
 import type { TrueTime } from './true-time.ts'
 
 export const LEASE_MS = 600
-/** How often a server without a time checks whether it has one, ms. */
+/** How often a server whose TrueTime is unavailable checks again, ms. */
 const CHECK_MS = 10
-/** The vote was lent before this run of the server. */
+/** Stands for the term of a vote that may have been lent before the server restarted. */
 const UNKNOWN_TERM = -1
 
 export class Leases implements VoteLease {
-  /** When this server's vote is free again; undefined while it has no time. */
+  /** When this server's vote is free again; undefined if TrueTime was unavailable when it was lent. */
   private freeAt: number | undefined
   private lentTo = UNKNOWN_TERM
   /** Round of heartbeats → the earliest time at which it may have begun. */
@@ -69,14 +74,14 @@ export class Leases implements VoteLease {
     this.onExtended()
   }
 
-  /** This server no longer leads. */
+  /** Drops the lease when this server stops leading. */
   reset(): void {
     this.rounds = new Map()
     this.lastConfirmed = 0
     this.leaseEnd = Number.NEGATIVE_INFINITY
   }
 
-  /** Whether this server has the lease now, and will still have it at a time. */
+  /** Whether this server holds the lease now, and the lease extends past `time`. */
   covers(time: number): boolean {
     return this.time.before(this.leaseEnd) && time < this.leaseEnd
   }

@@ -1,7 +1,7 @@
 /**
- * The locks that a leader keeps for read-write transactions, in memory only (Corbett and others 2012, section 4.2.1).
- * If two transactions conflict, the younger one is wounded, which aborts it, unless it is prepared. A transaction whose
- * client is silent for too long is aborted, too.
+ * A leader's in-memory locks for read-write transactions (Corbett and others 2012, section 4.2.1). Conflicts are resolved by
+ * wound-wait: a younger transaction waits for an older one, and an older one aborts a younger one unless that is prepared. A
+ * transaction is also aborted if its client is silent for too long.
  */
 import type { World } from '../../../harness/index.ts'
 import {
@@ -12,11 +12,11 @@ import {
 } from '../shared/transactions/lock-table.ts'
 import { extract } from '../shared/world.ts'
 
-/** A client that is silent for this time is gone, ms. */
+/** A client that is silent for this long is presumed dead, ms. */
 const IDLE_MS = 2500
 const SWEEP_MS = 500
 
-/** Exactly one of the two is called, once. */
+/** Exactly one of the two callbacks is called, once. */
 export interface LockCallbacks {
   readonly granted: () => void
   /** The transaction is aborted, for this reason. */
@@ -33,12 +33,12 @@ export class LockManager {
   private readonly prepared = new Set<string>()
   /** Transaction → why it has ended. */
   private readonly ended = new Map<string, string>()
-  /** Transaction → when it last asked, by the steady clock. */
+  /** Transaction → when it last requested locks, by the monotonic clock. */
   private readonly lastAsked = new Map<string, number>()
   private readonly waiting: Waiting[] = []
   private isClosed = false
 
-  /** @param woundPrepared is told each prepared transaction that an older one waits for */
+  /** @param woundPrepared is called with each prepared transaction that blocks an older one */
   constructor(
     private readonly world: World,
     private readonly woundPrepared: (transaction: string) => void,
@@ -70,13 +70,13 @@ export class LockManager {
     return locks.every(([lock, mode]) => this.table.holds(owner, lock, mode))
   }
 
-  /** Only its outcome can end the transaction from now on. */
+  /** Marks a transaction as prepared. From now on only `finish` releases its locks. */
   notePrepared(owner: string): void {
     this.prepared.add(owner)
     this.table.pin(owner)
   }
 
-  /** The transaction has its outcome. */
+  /** Releases the locks of a transaction whose outcome is known. */
   finish(owner: string): void {
     this.prepared.delete(owner)
     this.abort(owner, 'the transaction has ended')
@@ -101,7 +101,7 @@ export class LockManager {
     for (const { aborted } of extract(this.waiting, (one) => one.owner === owner)) aborted(why)
   }
 
-  /** One at a time: each callback may change the locks. */
+  /** Grants one request at a time, because each callback may change the locks. */
   private grantWaiting(): void {
     for (;;) {
       const next = this.waiting.findIndex(({ owner, locks }) => this.holds(owner, locks))

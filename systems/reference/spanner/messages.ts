@@ -1,7 +1,4 @@
-/**
- * What servers ask the leader of a group, and its answers. Any request may arrive twice. A `stamp` is a timestamp on
- * TrueTime's time line, ms.
- */
+/** Requests to a group's leader, and its replies. Any request may arrive twice. A `stamp` is a TrueTime timestamp, ms. */
 import type { Json } from '../../../harness/index.ts'
 import type { LockRequest, Owner } from '../shared/transactions/lock-table.ts'
 import type { Wanted, Write } from '../shared/transactions/messages.ts'
@@ -9,13 +6,13 @@ import type { Wanted, Write } from '../shared/transactions/messages.ts'
 /** The part of a transaction at one group. */
 export interface Part {
   readonly group: string
-  /** The locks of its reads there, and the leader's term in which it got them; null without reads. */
+  /** The read locks in this group. `term` is the term of the leader that granted them; null if nothing was read. */
   readonly locks: readonly LockRequest[]
   readonly term: number | null
   readonly writes: readonly Write[]
 }
 
-/** Two-phase commit: sent to the leaders of all groups that take part. */
+/** Starts two-phase commit. Sent to the leaders of all participating groups. */
 export interface Commit {
   readonly f: 'commit'
   readonly owner: Owner
@@ -25,7 +22,7 @@ export interface Commit {
   readonly participants: readonly string[]
 }
 
-/** Reads the latest values and locks them (section 4.2.1). `term` is that of its earlier locks. */
+/** Locks and reads the latest values (section 4.2.1). `term` is the term in which the transaction got its earlier locks. */
 export interface LockingRead {
   readonly f: 'locking-read'
   readonly owner: Owner
@@ -33,14 +30,14 @@ export interface LockingRead {
   readonly term: number | null
 }
 
-/** Reads without locks what was committed up to a timestamp (section 4.1.4). */
+/** Reads as of a timestamp, without locks (section 4.1.4). */
 export interface SnapshotRead {
   readonly f: 'snapshot-read'
   readonly stamp: number
   readonly wanted: Wanted
 }
 
-/** A participant has prepared; if `stamp` is null, it never will. The answer is the outcome. */
+/** A participant's vote: its prepare timestamp, or null to abort. The reply is the outcome. */
 export interface Vote {
   readonly f: 'vote'
   readonly transaction: string
@@ -53,10 +50,10 @@ export type GroupRequest =
   | LockingRead
   | Commit
   | Vote
-  /** The transaction was given up before its commit. */
+  /** The transaction was abandoned before its commit. */
   | { readonly f: 'release'; readonly transaction: string }
 
-/** The commit timestamp; null: aborted. */
+/** The commit timestamp, or null if the transaction aborted. */
 export interface Outcome {
   readonly stamp: number | null
 }

@@ -18,7 +18,7 @@ import { TimeDaemon } from './time-daemon.ts'
 import { TrueTime } from './true-time.ts'
 
 export interface SpannerOptions extends LogOptions<Bug> {
-  /** The largest uncertainty with which a server takes part, ms. */
+  /** A server with a larger clock uncertainty treats TrueTime as unavailable, ms. */
   readonly uncertaintyMs: number
 }
 

@@ -1,8 +1,7 @@
 /**
- * A participant of two-phase commit that does not coordinate (Corbett and others 2012, section 4.2.1): the leader of a
- * group locks the transaction's writes, chooses a prepare timestamp, replicates that the transaction is prepared, and
- * votes. From then on only the coordinator's decision ends the transaction. Later leaders of the group vote again until
- * they know it.
+ * A non-coordinating participant of two-phase commit (Corbett and others 2012, section 4.2.1). The group's leader takes the
+ * write locks, picks a prepare timestamp, replicates a prepare record, and votes. From then on only the coordinator's
+ * decision can end the transaction. After a failover, the new leader votes again to learn that decision.
  */
 import type { LockRequest } from '../shared/transactions/lock-table.ts'
 import { writeLocks } from './coordinator.ts'
@@ -10,13 +9,13 @@ import type { Asker, LeaderContext } from './leader-context.ts'
 import type { Commit, Outcome } from './messages.ts'
 import type { Prepared } from './tablet.ts'
 
-/** How long it waits for locks, ms. */
+/** How long a participant waits for locks, ms. */
 const TIMEOUT_MS = 400
 
 interface Preparing {
   asker: Asker
   readonly coordinator: string
-  /** Whether the command is proposed, so that the participant can no longer refuse. */
+  /** Whether the prepare record has been proposed. After that, the participant can no longer refuse. */
   isProposed: boolean
 }
 
@@ -61,8 +60,8 @@ export class Participant {
   }
 
   /**
-   * Asks the coordinator of a prepared transaction to abort it, unless it has decided. An older transaction waits for it here,
-   * and it may wait for the older one at another group.
+   * Asks the coordinator to abort a prepared transaction, unless it has already decided. This breaks a possible deadlock: an
+   * older transaction waits for this one here, while this one may wait for the older one in another group.
    */
   wound(name: string): void {
     const known =

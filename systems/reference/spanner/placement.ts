@@ -4,7 +4,7 @@ import { partitionOf } from '../shared/transactions/messages.ts'
 export const groups: readonly string[] = ['g1', 'g2']
 const REPLICAS = 3
 
-/** Three servers in a row, or all if there are not more. */
+/** Three consecutive servers, or all servers if there are at most three. */
 export const replicasOf = (group: string, servers: readonly string[]): readonly string[] => {
   const first = servers.length > REPLICAS ? groups.indexOf(group) : 0
   const count = Math.min(REPLICAS, servers.length)

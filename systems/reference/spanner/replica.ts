@@ -1,7 +1,6 @@
 /**
- * One server's replica of a group. It serves while it leads and has the lease. Commits wait as long as the leader is
- * uncertain of the time, so a leader whose uncertainty has become too large abdicates, if another server has the whole
- * log.
+ * One server's replica of a group. It serves requests while it is the leader and holds the lease. Commit wait grows with the
+ * leader's clock uncertainty, so a leader whose uncertainty is too large abdicates if another server has the whole log.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import type { Groups } from '../raft/groups.ts'
@@ -16,7 +15,7 @@ import { replicasOf } from './placement.ts'
 import { type Command, Tablet } from './tablet.ts'
 import type { TrueTime } from './true-time.ts'
 
-/** How often a leader checks its uncertainty, and when it abdicates, ms. */
+/** How often a leader checks its clock uncertainty, and the uncertainty above which it abdicates, ms. */
 const CHECK_MS = 100
 const MAX_UNCERTAINTY_MS = 100
 

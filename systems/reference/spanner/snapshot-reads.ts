@@ -1,8 +1,11 @@
 /**
- * Reads without locks, as of a timestamp (Corbett and others 2012, sections 4.1.3 and 4.1.4). A leader answers one when
- * the result can no longer change, and is visible: the timestamp is within the leader's lease, no transaction that is
- * prepared or being committed there has a smaller one (t_safe, by keys: section 4.2.4), and the commit wait of all
- * earlier commits is over. All timestamps assigned later are larger.
+ * Lock-free reads as of a timestamp t (Corbett and others 2012, sections 4.1.3 and 4.1.4). The leader delays a read until
+ * its result can no longer change and may be shown. That is the case when t is within the lease, no prepared or committing
+ * transaction with a timestamp up to t writes the keys being read (a per-key t_safe, section 4.2.4), and all commits up to t
+ * have finished their commit wait. Afterwards the leader assigns only timestamps larger than t.
+ *
+ * Example: a read of x at 100 waits for a transaction that prepared a write of x at 90. It does not wait for one that
+ * prepared at 110, or for one that writes only y.
  */
 import { affects } from '../shared/transactions/messages.ts'
 import type { Asker, LeaderContext } from './leader-context.ts'

@@ -1,7 +1,7 @@
 /**
- * The state machine of a group: versions of values (Corbett and others 2012, section 2.1), prepared transactions, and
- * the outcomes of the transactions that this group has coordinated or taken part in. Of two outcomes of a transaction
- * the first one in the log wins.
+ * The state machine of a group: versions of values (Corbett and others 2012, section 2.1), prepared transactions, and the
+ * outcomes of the transactions that this group has coordinated or taken part in. If the log has two outcomes for a
+ * transaction, the first one wins.
  */
 import type { Json } from '../../../harness/index.ts'
 import type { StateMachine } from '../shared/logged-machine.ts'
@@ -13,7 +13,7 @@ import type { Found, Outcome } from './messages.ts'
 /** How long old versions are kept for readers, ms. */
 const KEPT_MS = 10_000
 
-/** A transaction that this group can commit, at a timestamp that is not before `stamp`. */
+/** A prepared transaction. If it commits, its timestamp is at least `stamp`. */
 export interface Prepared {
   readonly owner: Owner
   readonly stamp: number
@@ -26,7 +26,7 @@ export type Command =
   | { readonly f: 'prepare'; readonly prepared: Prepared }
   /** The coordinator's decision, with the writes in its own group. */
   | ({ readonly f: 'decide'; readonly writes: readonly Write[] } & Ended)
-  /** The decision that a participant was told. */
+  /** The decision as a participant learned it from the coordinator. */
   | ({ readonly f: 'finish' } & Ended)
 
 interface Ended extends Outcome {
@@ -39,7 +39,7 @@ export class Tablet implements StateMachine<Command, Outcome> {
     return all.slice(Math.max(0, firstKept))
   })
   private prepared = new Map<string, Prepared>()
-  /** Kept for ever: forgetting one would need an agreement of all participants. */
+  /** Kept forever, because all participants would have to agree before an outcome could be dropped. */
   private outcomes = new Map<string, number | null>()
 
   apply(command: Command): Outcome {
@@ -63,7 +63,7 @@ export class Tablet implements StateMachine<Command, Outcome> {
     return { stamp }
   }
 
-  /** Undefined: not decided, or not known here. */
+  /** Undefined if the transaction is undecided, or its outcome is not known here. */
   outcomeOf(transaction: string): Outcome | undefined {
     const stamp = this.outcomes.get(transaction)
     return stamp === undefined ? undefined : { stamp }
@@ -82,7 +82,7 @@ export class Tablet implements StateMachine<Command, Outcome> {
     return this.versions.latestAt
   }
 
-  /** Whether all versions of that time are still kept. */
+  /** Whether the versions that a read at `stamp` needs are still kept. */
   hasSnapshot(stamp: number): boolean {
     return stamp > this.latestStamp - KEPT_MS
   }

@@ -1,26 +1,28 @@
 /**
- * The time daemon of a server (Corbett and others 2012, section 3) polls the time masters. There are no GPS receivers
- * here, so every server that has a time is a master for the others. When no server has one, the first server begins a
- * new time line, later than all times that were ever used. To be certain, it asks all servers twice: a server that
- * answers twice without a time, and has neither restarted nor lost one since, had none in between.
+ * A server's time daemon, which polls the time masters (Corbett and others 2012, section 3). There are no GPS receivers
+ * here, so every server that knows the time acts as a master for the others.
+ *
+ * When no server knows the time, the first server starts a new timeline, later than any time that was ever used. Two
+ * timelines must never coexist, so it asks all servers twice. If a server reports no time in both rounds, and has neither
+ * restarted nor lost the time in between, it had none during that whole interval.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf, uniqueName } from '../shared/world.ts'
 import type { Interval, TrueTime } from './true-time.ts'
 
-/** How often a server with a time polls the others, and how often one without a time does, ms. */
+/** The polling interval of a server that knows the time, and of one that does not, ms. */
 const POLL_MS = 2000
 const RETRY_MS = 20
-/** Answers to polls older than this many are ignored. */
+/** Replies are accepted only for this many of the most recent polls. */
 const KEPT_POLLS = 100
 
 interface Timeless {
   readonly run: string
-  /** It has used no time beyond this. */
+  /** The server has never used a time beyond this limit. */
   readonly limit: number
 }
 
-/** The second question, after all servers had no time at the first one. */
+/** The second round of questions, which starts after all servers have reported no time in the first. */
 interface Confirmation {
   readonly question: string
   readonly servers: ReadonlyMap<string, Timeless>
@@ -31,7 +33,7 @@ export class TimeDaemon {
   private readonly name: string
   private polled = 0
   private lastPollAt = 0
-  /** Poll → when it was sent, by the steady clock. Late answers to an earlier run of this server must not match. */
+  /** Poll ID → when it was sent, by the monotonic clock. IDs include the run, so late replies to an earlier run match none. */
   private readonly polls = new Map<string, number>()
   private timeless = new Map<string, Timeless>()
   private confirmation: Confirmation | undefined
@@ -44,7 +46,7 @@ export class TimeDaemon {
     this.tick()
   }
 
-  /** @returns whether the message was for it */
+  /** @returns whether the message was for the daemon */
   receive(message: Message): boolean {
     const { type } = message.body
     if (type === 'time') this.answerPoll(message)
@@ -56,7 +58,7 @@ export class TimeDaemon {
     return true
   }
 
-  /** Another one after each start and each loss of the time. */
+  /** An ID that changes whenever the server restarts or loses the time. */
   private get run(): string {
     return `${this.name}/${this.time.losses}`
   }
@@ -98,7 +100,7 @@ export class TimeDaemon {
     if (sentAt !== undefined) this.time.learn({ earliest, latest }, this.world.steady() - sentAt)
   }
 
-  /** Whether this is the first server, and has no time. */
+  /** Whether this is the first server and does not know the time. */
   private get mayBeginTimeLine(): boolean {
     return this.world.self === this.world.nodes[0] && this.time.bounds() === undefined
   }

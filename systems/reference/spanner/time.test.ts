@@ -14,7 +14,7 @@ describe('TrueTime', () => {
     return [world, time]
   }
 
-  test('contains the absolute time, and is wider by the error of the wall clock', () => {
+  test('contains the absolute time, and widens by the error of the wall clock', () => {
     const [world, time] = founded()
     for (const wrong of [0, 150, -150]) {
       world.pass(10)
@@ -32,7 +32,7 @@ describe('TrueTime', () => {
     expect([time.now(), time.after(0), time.before(1e9)]).toEqual([undefined, false, false])
   })
 
-  test('is the intersection of the masters’ intervals; after a contradiction there is no time', () => {
+  test('intersects the masters’ intervals, and discards its bounds if they are disjoint', () => {
     const [, time] = founded()
     time.learn({ earliest: 900, latest: 1100 }, 5)
     expect(time.bounds()).toEqual({ earliest: 1000, latest: 1000 })
@@ -40,7 +40,7 @@ describe('TrueTime', () => {
     expect(time.bounds()).toBeUndefined()
   })
 
-  test('grows by the drift that is possible since the poll', () => {
+  test('widens by the worst-case drift since the poll', () => {
     const world = new TestWorld('n1')
     const time = new TrueTime(world, { mostMs: 300 })
     time.learn({ earliest: 900, latest: 1100 }, 50)
@@ -51,7 +51,7 @@ describe('TrueTime', () => {
     expect(time.bounds()!.latest).toBeCloseTo(2150.21, 9)
   })
 
-  test('never exceeds the limit that is safe on disk', () => {
+  test('never exceeds the limit that is synced to disk', () => {
     const unsafe: (() => void)[] = []
     const world = new TestWorld('n1', (then) => unsafe.push(then))
     const time = new TrueTime(world, { mostMs: 200 })
@@ -65,7 +65,7 @@ describe('TrueTime', () => {
 })
 
 describe('the time daemon', () => {
-  /** @param limit the limit on its disk from an earlier run */
+  /** @param limit the time limit that an earlier run left on the server's disk */
   const server = (self: string, limit = 0) => {
     const world = new TestWorld(self)
     world.storage.put('time-limit', limit)
@@ -96,13 +96,13 @@ describe('the time daemon', () => {
     }
   }
 
-  test('begins a time line when no server has one, later than all times that were used', () => {
+  test('starts a timeline after all previously used times when no server has one', () => {
     const servers = [server('n1'), server('n2', 5000), server('n3')]
     pass(servers, 200)
     for (const { time } of servers) expect(time.bounds()!.earliest).toBeGreaterThanOrEqual(5000)
   })
 
-  test('begins a new time line when no server knows the time well enough', () => {
+  test('starts a new timeline when no server knows the time well enough', () => {
     const servers = [server('n1'), server('n2'), server('n3')]
     for (const { time } of servers) time.learn({ earliest: 0, latest: 150 }, 100)
     pass(servers, 200)
@@ -126,7 +126,7 @@ describe('the time daemon', () => {
     expect(time.bounds()).toBeUndefined()
   })
 
-  test('begins no time line while another server may have one', () => {
+  test('starts no timeline while an unreachable server may still have one', () => {
     const [first, second] = [server('n1'), server('n2')]
     pass([first, second], 500)
     expect([first.time.bounds(), second.time.bounds()]).toEqual([undefined, undefined])
@@ -170,7 +170,7 @@ describe('a lease', () => {
     expect([leases.covers(0), leases.isFree(undefined)]).toEqual([false, true])
   })
 
-  test('counts as lent just now after a start, and is released by a leader that abdicates', () => {
+  test('blocks voting right after a restart, and frees the vote when it expires or its leader abdicates', () => {
     const { world, leases } = leased('none')
     expect(leases.isFree(undefined)).toBe(false)
     leases.lend(7)

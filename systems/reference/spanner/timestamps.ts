@@ -1,7 +1,11 @@
 /**
- * The timestamps that a leader assigns (Corbett and others 2012, sections 4.1.2 and 4.2.1): larger than all that it
- * used before, not before TT.now().latest, and within its lease. Those of earlier leaders are smaller, because leases
- * do not overlap, and a leader that abdicates waits until its largest timestamp has passed.
+ * Assigns a leader's timestamps (Corbett and others 2012, sections 4.1.2 and 4.2.1). Each is larger than all that the leader
+ * has used, at least TT.now().latest, and within the lease. Earlier leaders' timestamps are smaller, because leases do not
+ * overlap and an abdicating leader waits until its largest timestamp has passed.
+ *
+ * Commit wait hides a commit until its timestamp has certainly passed, so any transaction that starts afterwards gets a
+ * larger one. For example, at TT.now() = [100, 110] a commit gets timestamp 110, and is visible once TT.now().earliest
+ * exceeds 110. The wait is about as long as the interval is wide.
  */
 import type { World } from '../../../harness/index.ts'
 import type { Write } from '../shared/transactions/messages.ts'
@@ -11,7 +15,7 @@ import type { TrueTime } from './true-time.ts'
 
 /** The smallest difference between two timestamps, ms. */
 const STEP_MS = 0.001
-/** The longest pause between two looks at the time during a wait, ms. */
+/** The longest interval between two clock checks during a wait, ms. */
 const LOOK_MS = 10
 
 /** Writes that will be committed at this timestamp or a later one, if at all. */
@@ -23,7 +27,7 @@ export interface Assigned {
 export class Timestamps {
   /** The largest timestamp used: s_max (section 4.1.1). */
   private largest = Number.NEGATIVE_INFINITY
-  /** Transaction → timestamp, until the command with it is applied. */
+  /** Transaction → its timestamp and writes, until the command that carries them is applied. */
   private readonly unapplied = new Map<string, Assigned>()
   private isClosed = false
 
@@ -34,7 +38,7 @@ export class Timestamps {
     private readonly has: (bug: Bug) => boolean,
   ) {}
 
-  /** A timestamp not before `least`; undefined when this leader cannot assign one now. */
+  /** Assigns a timestamp of at least `least`; undefined if this leader cannot assign one now. */
   assign(
     transaction: string,
     writes: readonly Write[],
@@ -57,7 +61,7 @@ export class Timestamps {
     return [...this.unapplied.values()]
   }
 
-  /** After a read at a timestamp, only larger ones are assigned. */
+  /** Records a read, so that only larger timestamps are assigned from now on. */
   noteRead(stamp: number): void {
     this.largest = Math.max(this.largest, stamp)
   }
@@ -82,7 +86,7 @@ export class Timestamps {
     else this.waitFor(this.largest, () => this.close(then))
   }
 
-  /** Waits about as long as a timestamp needs to pass; the uncertainty may shrink meanwhile. */
+  /** Sleeps until `stamp` should have passed, but at most `LOOK_MS`, because the uncertainty may shrink meanwhile. */
   private waitFor(stamp: number, then: () => void): void {
     const now = this.time.now()
     const ms = now === undefined ? LOOK_MS : Math.max(1, stamp - now.earliest)

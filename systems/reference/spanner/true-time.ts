@@ -1,8 +1,12 @@
 /**
- * TrueTime (Corbett and others, "Spanner", OSDI 2012, section 3): a reading is an interval that certainly contains the
- * absolute time. It includes the machine's wall clock, which may be wrong, and the bounds that the time masters know
- * (time-daemon.ts), carried on by the steady clock. So the uncertainty is measured, not assumed. A server uses no time
- * beyond a limit on its disk: if all servers lose the time at once, a new time line begins after that.
+ * TrueTime (Corbett and others, "Spanner", OSDI 2012, section 3) returns an interval that is guaranteed to contain the
+ * absolute time. The interval starts from the bounds last received from the time masters (time-daemon.ts), advanced by the
+ * monotonic clock and widened by its worst-case drift. It is then stretched to include the wall clock, which may be wrong,
+ * so the uncertainty is measured rather than assumed. For example, bounds of [1000, 1010] and a wall clock that has jumped
+ * to 1040 give [1000, 1040].
+ *
+ * A server never uses a time beyond a limit that it has synced to disk. If all servers lose the time at once, the new
+ * timeline starts after all these limits.
  */
 import type { World } from '../../../harness/index.ts'
 
@@ -13,26 +17,26 @@ export interface Interval {
 }
 
 export interface TimeOptions {
-  /** The largest uncertainty with which a server takes part, ms. */
+  /** With a larger uncertainty, TrueTime is unavailable, ms. */
   readonly mostMs: number
-  /** SP2: a constant uncertainty, ms. */
+  /** The constant uncertainty that seeded bug SP2 assumes, ms. */
   readonly assumedMs?: number
 }
 
-/** The largest drift of a steady clock: 200 parts per million (section 3). */
+/** The largest drift of a monotonic clock: 200 parts per million (section 3). */
 const DRIFT = 200e-6
-/** How far ahead the limit is set, and how far ahead it must be, ms. */
+/** The limit is set this far ahead whenever less than `MIN_LIMIT_MS` remains, ms. */
 const LIMIT_MS = 1000
 const MIN_LIMIT_MS = 500
 
 export class TrueTime {
-  /** The last bounds, and when they were received, by the steady clock. */
+  /** The latest bounds, and when they were received, by the monotonic clock. */
   private line: (Interval & { readonly at: number }) | undefined
-  /** Corrects the machine's wall clock. */
+  /** The offset that is added to the wall clock, ms. */
   private correction = 0
   private safeLimit: number
   private wantedLimit: number
-  /** How often this server has lost its time since it started. */
+  /** How often this server has had to discard its bounds since it started. */
   losses = 0
 
   constructor(
@@ -43,7 +47,7 @@ export class TrueTime {
     this.wantedLimit = this.safeLimit
   }
 
-  /** TT.now(); undefined while the server has no time. */
+  /** TT.now(); undefined while the server does not know the time well enough. */
   now(): Interval | undefined {
     const interval = this.read()
     if (interval === undefined) return undefined
@@ -66,8 +70,8 @@ export class TrueTime {
   }
 
   /**
-   * What the time masters know now. Bounds that are too wide are forgotten: if no server has better ones, a new time line
-   * must begin, because bounds that servers learn from each other only become wider.
+   * The time masters' bounds, advanced to now. Bounds that have grown too wide are discarded. Bounds that servers learn from
+   * each other only widen, so a new timeline must start when no server has better ones.
    */
   bounds(): Interval | undefined {
     if (this.line === undefined) return undefined
@@ -80,12 +84,12 @@ export class TrueTime {
     return undefined
   }
 
-  /** This server uses no time beyond it. */
+  /** This server never uses a time beyond this limit. */
   get limit(): number {
     return this.wantedLimit
   }
 
-  /** Intersects another server's bounds, which it was asked for some time ago, with its own. */
+  /** Intersects this server's bounds with another server's, allowing for the time since the poll was sent. */
   learn({ earliest, latest }: Interval, askedMsAgo: number): void {
     const own = this.bounds()
     const latestNow = latest + askedMsAgo * (1 + DRIFT)
@@ -93,12 +97,12 @@ export class TrueTime {
       earliest: Math.max(earliest, own?.earliest ?? earliest),
       latest: Math.min(latestNow, own?.latest ?? latestNow),
     }
-    // If the two contradict each other, one is wrong, and it is unknown which.
+    // If the intervals are disjoint, one of them is wrong, and there is no way to tell which.
     if (common.earliest > common.latest) this.lose()
     else this.setLine(common)
   }
 
-  /** Begins a time line, which this server's steady clock defines. */
+  /** Starts a new timeline at `time`, defined by this server's monotonic clock. */
   found(time: number): void {
     this.setLine({ earliest: time, latest: time })
   }

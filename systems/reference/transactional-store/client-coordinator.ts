@@ -1,7 +1,7 @@
 /**
- * Coordinates the transactions of a node's clients: begins them, reads for them, remembers what they have read, and
- * runs their commits. All of this is in memory: a transaction that its coordinator has forgotten is aborted, unless its
- * home has logged another outcome.
+ * Coordinates the transactions of a node's clients: it begins them, performs their reads, tracks their read sets, and runs
+ * their commits. This state is only in memory. A transaction that its coordinator has forgotten is aborted, unless its home
+ * shard (see placement.ts) has logged another outcome.
  */
 import type { Json, Message, World } from '../../../harness/index.ts'
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
@@ -20,7 +20,7 @@ import type { ShardClient } from './shard-client.ts'
 import { TwoPhaseCommit } from './two-phase-commit.ts'
 
 const TICK_MS = 100
-/** A client that is silent for this many ticks is gone. */
+/** A client that is silent for this many ticks is presumed dead. */
 const IDLE_TICKS = 30
 /** How many outcomes are remembered for clients that ask again. */
 const KEPT_OUTCOMES = 1000
@@ -35,7 +35,7 @@ export interface CoordinatorOptions {
   readonly world: World
   readonly shards: ShardClient
   readonly has: HasBug
-  /** The shard whose clock orders snapshots and commits, if there is one. */
+  /** The shard that acts as timestamp oracle for snapshots and commits; undefined without snapshot isolation. */
   readonly clock: string | undefined
 }
 
@@ -43,11 +43,11 @@ interface OpenTransaction {
   readonly name: string
   readonly began: number
   readonly footprint: Footprint
-  /** Withdraw its open questions. */
+  /** Functions that cancel the transaction's pending requests to shards. */
   readonly cancels: Set<() => void>
-  /** Requests to commit that wait for the outcome. */
+  /** Commit requests that wait for the outcome. */
   readonly waiting: Message[]
-  /** Aborts the commit, once that has begun. */
+  /** Aborts the commit; undefined until the commit has begun. */
   abort: (() => void) | undefined
   idleTicks: number
 }
@@ -78,14 +78,14 @@ export class ClientCoordinator {
     }
     open.idleTicks = 0
     if (request.type === 'commit') this.commit(message, open, request.writes)
-    // After the commit has begun, this is a late copy.
+    // Any other request after the commit has begun is a late duplicate.
     else if (open.abort !== undefined) return
     else if (request.type === 'read') this.read(message, open, request.keys)
     else if (request.type === 'scan') this.scan(message, open, request.partition)
     else this.end(open, ABORT)
   }
 
-  /** An older transaction waits for one that is prepared. */
+  /** Aborts a prepared transaction that blocks an older one, if that is still possible. */
   wound(transaction: string): void {
     this.open.get(transaction)?.abort?.()
   }
@@ -180,7 +180,7 @@ export class ClientCoordinator {
     commit.start()
   }
 
-  /** Shard → part. With snapshots, only the shards that are written take part. */
+  /** Shard → the transaction's part there. Under snapshot isolation, only shards with writes participate. */
   private partsOf(open: OpenTransaction, writes: readonly Write[]): ReadonlyMap<string, Part> {
     const written = writes.map(([key]) => this.shardOf(key))
     const read = this.options.clock === undefined ? open.footprint.shards : []
@@ -191,9 +191,7 @@ export class ClientCoordinator {
     return new Map(parts)
   }
 
-  /**
-   * Commits a transaction without writes if everything that it has read was true at one moment; in a snapshot it was.
-   */
+  /** Commits a read-only transaction if all its reads were valid at a single point in time. Reads from a snapshot always are. */
   private confirmReads(open: OpenTransaction): void {
     const { shards, clock } = this.options
     const unconfirmed = new Set(clock === undefined ? open.footprint.shards : [])
@@ -233,7 +231,7 @@ export class ClientCoordinator {
     else replyUnknown(world, message)
   }
 
-  /** A request for a transaction that has ended, or that belongs to an earlier run of this node. */
+  /** Answers a request for a transaction that has ended, or that belongs to an earlier run of this node. */
   private answerEnded(message: Message, { type, transaction }: Request): void {
     if (type === 'read' || type === 'scan') this.replyOutcome(message, ABORT)
     if (type !== 'commit') return
@@ -241,7 +239,7 @@ export class ClientCoordinator {
       this.replyOutcome(message, this.outcomes.get(transaction) ?? { kind: 'forgotten' })
       return
     }
-    // The earlier run may have logged an outcome; if not, this decides to abort.
+    // The earlier run may have logged an outcome. If it has not, this request logs an abort.
     const question = { f: 'decide', transaction, outcome: ABORT, open: 0 } as const
     const { shards } = this.options
     this.cancelLater(
@@ -251,7 +249,7 @@ export class ClientCoordinator {
     )
   }
 
-  /** Withdraws a question when the client asks again. */
+  /** Cancels a request to a shard at the time when the client would retry. */
   private cancelLater(cancel: () => void): void {
     this.options.world.after(CLIENT_MS, cancel)
   }

@@ -1,23 +1,23 @@
-/** What a shard is asked, what its log contains, and what it answers. All of it is JSON. */
+/** A shard's requests, log commands and replies. All are plain JSON. */
 import type { Json } from '../../../harness/index.ts'
 import type { Wanted, Write } from '../shared/transactions/messages.ts'
 
-/** A key that was read, and the transaction that had written it; null: none. */
+/** A key that was read, and the transaction that wrote the version; null if the key was never written. */
 export type Seen = readonly [key: string, writer: string | null]
 
 /** A transaction that reads. */
 export interface Reader {
   readonly transaction: string
-  /** When it began: by the clock of its coordinator, or the time of its snapshot. */
+  /** When the transaction began: its coordinator's wall clock, or its snapshot timestamp. */
   readonly began: number
 }
 
 /** The part of a transaction at one shard: everything that the shard needs to commit it. */
 export interface Part extends Reader {
-  /** The lock epoch of its locks; 0 if there are none. */
+  /** The epoch in which the transaction got its locks; 0 if it has none. */
   readonly lockEpoch: number
   readonly reads: readonly Seen[]
-  /** Partitions that were scanned, with all rows that they had. */
+  /** The partitions that were scanned, each with the rows that the scan found. */
   readonly scans: readonly (readonly [partition: string, rows: readonly Seen[]])[]
   readonly writes: readonly Write[]
 }
@@ -34,10 +34,10 @@ interface Ended {
   readonly outcome: Outcome
 }
 
-/** `open` is the coordinator's first transaction that has not ended on all nodes. */
+/** `open` is the number of the coordinator's oldest transaction that has not yet ended on all nodes. */
 export type Command =
   | { readonly f: 'prepare'; readonly part: Part; readonly open: number }
-  /** Proposes an outcome at the transaction's home. The first one in the log wins. */
+  /** Proposes an outcome at the transaction's home shard. The first outcome in the log wins. */
   | ({ readonly f: 'decide'; readonly open: number } & Ended)
   /** Tells a participant the outcome. */
   | ({ readonly f: 'finish' } & Ended)
@@ -46,7 +46,7 @@ export type Command =
 export type Question =
   | Command
   | ({ readonly f: 'fetch'; readonly wanted: Wanted } & Reader)
-  /** Asks whether everything that a transaction without writes has read was true at one moment, and ends it here. */
+  /** Validates the reads of a read-only transaction, and ends the transaction at this shard. */
   | { readonly f: 'confirm'; readonly part: Part }
 
 export interface Answers {
@@ -59,7 +59,7 @@ export interface Answers {
   readonly confirm: { readonly isConsistent: boolean }
 }
 
-/** The wanted keys, or the rows of the partition: values, and who had written them. */
+/** The result of a read or a scan: the values, and the transactions that wrote them. */
 export interface Fetched {
   readonly lockEpoch: number
   readonly values: readonly Json[]

@@ -1,4 +1,4 @@
-/** What a transaction has read so far, by shard. */
+/** A transaction's read set, by shard. */
 import type { Wanted, Write } from '../shared/transactions/messages.ts'
 import type { Fetched, Part, Seen } from './commands.ts'
 

@@ -72,7 +72,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     options.bug === 'TX12' ? 'run-again' : 'ask-again',
   ),
   claims: ({ bug, control, replication, 'election-ms': electionMs }) => {
-    // A client may wait for its timeout, a participant for the end of its doubt, a group for its election.
+    // Allow time for a client's timeout, for resolving in-doubt transactions and, with Raft, for an election.
     const progressMs = 4000 + (replication === 'raft' ? 10 * electionMs : 0)
     const claim = { ...guarantees[controlOf({ bug, control })], progressMs }
     const single = { ...claim, model: 'linearizable' } as const

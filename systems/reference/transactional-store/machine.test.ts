@@ -44,13 +44,13 @@ describe('a transaction at a participant', () => {
     expect(machine.versions.latest('x')).toMatchObject({ value: 7, writer: 'n1/a/1' })
   })
 
-  test('is not prepared again by a late copy of the prepare, committed or aborted', () => {
+  test('is not prepared again by a late duplicate of the prepare after it has committed or aborted', () => {
     for (const outcome of [commit(), { kind: 'abort' } as const]) {
       const machine = machineOf()
       prepare(machine, one)
       finish(machine, one, outcome)
       expect(prepare(machine, one)).toEqual(refused)
-      // Also when nothing is remembered of it but that it must be over.
+      // The same holds after the shard has forgotten the transaction and knows only that it has ended.
       prepare(machine, part(2, []), 2)
       expect(prepare(machine, one)).toEqual(refused)
     }
@@ -141,7 +141,7 @@ test('transactions that have ended on all nodes are forgotten', () => {
   ])
 })
 
-test('a transaction that has lost its locks must not continue', () => {
+test('a footprint reports lost locks when the lock epoch at a shard changes', () => {
   const footprint = new Footprint()
   const fetched = (lockEpoch: number) => ({ lockEpoch, values: [], seen: [] })
   expect(footprint.add('n1', { keys: ['x'] }, fetched(4))).toBe(true)

@@ -1,7 +1,7 @@
 /**
- * The state machine of a shard: committed versions, prepared transactions, and the outcomes of the transactions whose
- * home it is. The first proposed outcome wins, whoever proposes it. So a participant in doubt can end its doubt when
- * the coordinator has failed (Gray & Lamport, "Consensus on Transaction Commit", 2006, section 3).
+ * A shard's state machine: committed versions, prepared transactions, and the outcomes of the transactions whose home shard
+ * this is. The first proposed outcome wins, whichever node proposes it. An in-doubt participant can therefore resolve a
+ * transaction after its coordinator has failed (Gray & Lamport, "Consensus on Transaction Commit", 2006, section 3).
  */
 import type { StateMachine } from '../shared/logged-machine.ts'
 import { type Version, Versions } from '../shared/transactions/versions.ts'
@@ -9,10 +9,10 @@ import type { HasBug } from './bugs.ts'
 import type { Command, Outcome, Part, Result, Seen } from './commands.ts'
 import { OutcomeMemory } from './outcome-memory.ts'
 
-/** How many of a coordinator's last outcomes are kept, for clients that ask after it has restarted. */
+/** How many recent outcomes are kept per coordinator, for clients that ask again after the coordinator has restarted. */
 const KEPT_OUTCOMES = 100
 
-/** Whether a part may be prepared; locks may have made sure of that already. */
+/** Whether a part may be prepared. With locking, there is nothing left to check. */
 export type Validate = (part: Part, machine: Machine) => boolean
 
 export interface WrittenVersion extends Version {
@@ -53,7 +53,7 @@ export class Machine implements StateMachine<Command, Result> {
     return this.finished.get(transaction) !== undefined
   }
 
-  /** TX11: the latest version of a key, committed or not. */
+  /** For seeded bug TX11: the latest version of a key, committed or not. */
   uncommitted(key: string): WrittenVersion | undefined {
     for (const { transaction, writes } of this.prepared.values()) {
       const write = writes.find(([written]) => written === key)
@@ -62,7 +62,7 @@ export class Machine implements StateMachine<Command, Result> {
     return this.versions.latest(key)
   }
 
-  /** Whether everything that was read is still the latest. */
+  /** Whether every read and every scan would still return the same versions. */
   isCurrent({ reads, scans }: Pick<Part, 'reads' | 'scans'>): boolean {
     const isLatest = ([key, writer]: Seen): boolean =>
       writer === (this.versions.latest(key)?.writer ?? null)
@@ -89,7 +89,7 @@ export class Machine implements StateMachine<Command, Result> {
     }
   }
 
-  /** TX1. */
+  /** For seeded bug TX1. */
   forgetPrepared(): void {
     this.prepared.clear()
   }
@@ -116,7 +116,7 @@ export class Machine implements StateMachine<Command, Result> {
     const { transaction } = part
     this.finished.forgetBefore(transaction, open)
     if (this.prepared.has(transaction)) return true
-    // A late copy of a prepare must not open a transaction that has ended.
+    // A late duplicate of a prepare must not reopen a transaction that has ended.
     if (this.isFinished(transaction)) {
       if (!this.has('TX4')) return false
     } else if (!this.options.validate(part, this)) return false

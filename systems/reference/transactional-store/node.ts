@@ -24,7 +24,7 @@ import { type ShardLog, Unreplicated } from './unreplicated.ts'
 const KEPT_VERSIONS = 32
 
 const validations = {
-  // Locks have made sure of it.
+  // The locks already rule out conflicts.
   'two-phase-locking': () => true,
   optimistic: isSerializable,
   multiversion: isFirstCommitter,
@@ -71,7 +71,7 @@ export class StoreNode implements Program {
     else if (type === 'wound') this.coordinator.wound(transaction as string)
     else if (type === 'status') {
       const serves = [...this.shards].flatMap(([name, { isServed }]) => (isServed ? [name] : []))
-      // The first shard has the clock.
+      // The node that serves the first shard, the timestamp oracle, counts as the primary.
       const leads = serves.includes(this.world.nodes[0]!)
       reply(this.world, message, { type: 'status_ok', leads, serves })
     } else this.coordinator.receive(message)
@@ -89,7 +89,7 @@ export class StoreNode implements Program {
     const shard = new Shard({ world, machine, shards, createControl, log: () => log })
     if (options.replication === 'none') {
       log = new Unreplicated<Command, Result>(world.storage, machine, options.snapshotAfter)
-      // Until then, a power failure could take back what the log contains.
+      // Serve only after a sync, because until then a power failure could still lose log entries.
       world.storage.sync(() => shard.start())
     } else {
       const listener = { onLeading: () => shard.start(), onDeposed: () => shard.stop() }

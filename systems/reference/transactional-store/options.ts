@@ -1,4 +1,4 @@
-/** How a node of the store is built. */
+/** The options of a store node. */
 import type { ElectionOptions } from '../shared/system.ts'
 import type { Bug } from './bugs.ts'
 
@@ -7,7 +7,7 @@ export type Control = (typeof controls)[number]
 
 export const replications = ['none', 'raft'] as const
 
-/** The elections are those of the Raft groups. */
+/** The election options apply to the Raft groups. */
 export interface StoreOptions extends ElectionOptions<Bug> {
   readonly control: Control
   /** Whether each shard is on the disk of one node or in a Raft group. */
@@ -26,6 +26,6 @@ const controlOfBug: Readonly<Partial<Record<Bug | 'none', Control>>> = {
   TX11: 'multiversion',
 }
 
-/** The concurrency control that is built: such a bug overrides the option. */
+/** The concurrency control to use. A seeded bug that needs a particular one overrides the option. */
 export const controlOf = ({ bug, control }: Pick<StoreOptions, 'bug' | 'control'>): Control =>
   controlOfBug[bug] ?? control

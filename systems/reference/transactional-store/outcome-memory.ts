@@ -1,6 +1,6 @@
 /**
- * Remembers something about transactions, in little memory. Every coordinator says which of its transactions is the
- * first that has not ended on all nodes, and earlier ones need not be remembered.
+ * A map from transactions to values that drops old entries. Each coordinator reports its oldest transaction that has not yet
+ * ended on all nodes; entries for its earlier transactions are no longer needed.
  */
 import type { Json } from '../../../harness/index.ts'
 import { coordinatorOf, numberOf, transactionName } from './placement.ts'
@@ -19,7 +19,7 @@ export class OutcomeMemory<T extends Json> {
     if (this.get(transaction) !== 'forgotten') this.remembered.set(transaction, what)
   }
 
-  /** Forgets the transactions of this one's coordinator before number `open`. */
+  /** Forgets all transactions numbered below `open` that have the same coordinator as `transaction`. */
   forgetBefore(transaction: string, open: number): void {
     const coordinator = coordinatorOf(transaction)
     const before = this.open.get(coordinator) ?? 0

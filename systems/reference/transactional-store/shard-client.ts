@@ -1,16 +1,16 @@
 /**
- * Asks shards. A question is sent again until it is answered or withdrawn. It goes to the node that served the shard
- * last; a node that does not serve it names the one that does.
+ * Sends requests to shards, and resends each until it is answered or cancelled. A request goes to the node that last served
+ * the shard; any other node redirects it.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { randomStart } from '../shared/world.ts'
 import type { Answer, Answers, Question } from './commands.ts'
 
-/** A question is sent again after this time, and then after twice as long each time, ms. */
+/** Exponential backoff: the retry interval starts at `first` and doubles up to `last`, ms. */
 const RETRY_MS = { first: 40, last: 320 }
-/** A node that has been silent for this time may not serve the shard any more, ms. */
+/** Once the retry interval reaches this, the request moves on to the next replica, ms. */
 const SILENT_MS = 150
-/** The pause after an answer from a node that does not serve the shard, ms: perhaps none does. */
+/** The pause after a redirect, since the shard may have no leader at the moment, ms. */
 const REDIRECT_MS = 20
 
 interface OpenQuestion {
@@ -37,7 +37,7 @@ export class ShardClient {
     this.lastCall = randomStart(world)
   }
 
-  /** @returns a function that withdraws the question */
+  /** @returns a function that cancels the request */
   ask<Q extends Question>(
     shard: string,
     question: Q,
@@ -61,7 +61,7 @@ export class ShardClient {
     this.world.send(this.serverOf(shard), { type: 'release', shard, transaction })
   }
 
-  /** A message of type `answer` or `redirect`. */
+  /** Handles a message of type `answer` or `redirect`. */
   receive({ src, body }: Message): void {
     const call = body.call as number
     const open = this.open.get(call)
@@ -101,7 +101,7 @@ export class ShardClient {
     })
   }
 
-  /** Unless another question has found the server already. */
+  /** Moves on to the next replica, unless another request has already changed the target. */
   private tryNextReplica({ shard, node }: OpenQuestion): void {
     const replicas = this.replicas.get(shard)!
     if (this.serverOf(shard) === node)

@@ -1,8 +1,8 @@
 /**
- * A shard on the node that serves it: lets transactions read, prepares their parts, and finishes them as their
- * coordinators decide (Bernstein, Hadzilacos, Goodman 1987, sections 7.4 and 7.5). A participant that has prepared a
- * transaction and no longer hears of it is in doubt. It asks the transaction's home, and without a decision there its
- * question decides on abort. A prepared part is in the log before the shard answers.
+ * A shard on the node that serves it. It serves reads, prepares transactions, and commits or aborts them as their
+ * coordinators decide (Bernstein, Hadzilacos, Goodman 1987, sections 7.4 and 7.5). It logs a prepare before it votes. If no
+ * decision arrives, the transaction is in doubt, and the shard proposes an abort at the transaction's home shard. The reply
+ * is the decision that was logged there first.
  */
 import type { Json, Message, World } from '../../../harness/index.ts'
 import type {
@@ -24,14 +24,14 @@ import type { ShardClient } from './shard-client.ts'
 import type { ShardLog } from './unreplicated.ts'
 
 const TICK_MS = 100
-/** A participant is in doubt after this many ticks. */
+/** A prepared transaction counts as in doubt after this many ticks. */
 const DOUBT_TICKS = 3
 
 export interface ShardOptions {
   readonly world: World
   readonly machine: Machine
   readonly shards: ShardClient
-  /** A new one for each time that this node begins to serve the shard. */
+  /** Creates a fresh concurrency control each time this node begins to serve the shard. */
   readonly createControl: () => ConcurrencyControl
   readonly log: () => ShardLog<Command, Result>
 }
@@ -39,11 +39,11 @@ export interface ShardOptions {
 export class Shard {
   /** Defined while this node serves the shard. */
   private control: ConcurrencyControl | undefined
-  /** Questions without an answer yet, by asker and call. */
+  /** Requests that have no reply yet, by sender and call ID. */
   private readonly unanswered = new Map<string, Message>()
   /** Prepared transaction → ticks since it was prepared. */
   private readonly preparedTicks = new Map<string, number>()
-  /** Transaction in doubt → withdraws the question about it. */
+  /** In-doubt transaction → a function that cancels the request for its outcome. */
   private readonly inDoubt = new Map<string, () => void>()
 
   constructor(private readonly options: ShardOptions) {
@@ -54,7 +54,7 @@ export class Shard {
     return this.control !== undefined
   }
 
-  /** This node serves the shard from now on. */
+  /** Starts serving the shard on this node. */
   start(): void {
     const { machine, createControl } = this.options
     if (machine.has('TX1')) machine.forgetPrepared()
@@ -62,7 +62,7 @@ export class Shard {
     for (const part of machine.preparedParts) this.control.restorePrepared(part)
   }
 
-  /** This node no longer serves the shard. */
+  /** Stops serving the shard on this node. */
   stop(): void {
     this.control = undefined
     this.preparedTicks.clear()
@@ -76,7 +76,7 @@ export class Shard {
     if (!this.options.machine.isPrepared(transaction)) this.control?.end(transaction)
   }
 
-  /** A message of type `ask`. */
+  /** Handles a message of type `ask`. */
   receive(message: Message): void {
     const name = nameOf(message)
     if (this.unanswered.has(name)) return
@@ -108,7 +108,7 @@ export class Shard {
     else this.whenConfirmed(message, admit)
   }
 
-  /** @returns null when a version is missing that the snapshot needs */
+  /** @returns null if a version that the snapshot needs has been dropped */
   private read(
     reader: Reader,
     keys: readonly string[],

@@ -1,8 +1,11 @@
 /**
- * Two-phase commit of one transaction, as its coordinator runs it (Gray 1978; Bernstein, Hadzilacos, Goodman 1987,
- * section 7.4). All participants prepare, the decision is logged at the transaction's home, and then the participants
- * are told until each has answered. An abort is not logged: a participant in doubt that finds no decision aborts
- * (section 7.6, presumed abort).
+ * The coordinator's side of two-phase commit for one transaction (Gray 1978; Bernstein, Hadzilacos, Goodman 1987, section
+ * 7.4). All participants prepare, the decision is logged at the transaction's home shard, and the decision is then sent to
+ * each participant until it acknowledges. The client gets its reply after two round trips (prepare and log), or three if the
+ * commit needs a timestamp.
+ *
+ * The coordinator does not log aborts (section 7.6, presumed abort). For example, if it crashes after the prepares, the
+ * in-doubt participants find no decision at the home shard, and abort.
  */
 import type { World } from '../../../harness/index.ts'
 import type { HasBug } from './bugs.ts'
@@ -12,7 +15,7 @@ import type { ShardClient } from './shard-client.ts'
 
 /** How long the participants may take to prepare, ms. */
 const PREPARE_MS = 600
-/** An abort is sent for this time only, ms: not long enough to send it again. */
+/** How long an abort is retried, ms. A participant that misses it asks the home shard later. */
 const ABORT_MS = 100
 
 export interface CommitOptions {
@@ -22,12 +25,12 @@ export interface CommitOptions {
   readonly transaction: string
   /** Shard → the transaction's part there. */
   readonly parts: ReadonlyMap<string, Part>
-  /** The coordinator's first transaction that has not ended on all nodes. */
+  /** The number of the coordinator's oldest transaction that has not yet ended on all nodes. */
   readonly open: () => number
-  /** The shard whose clock gives the timestamp of the commit. */
+  /** The shard that assigns the commit timestamp, if one is needed. */
   readonly clock: string | undefined
   readonly onDecided: (outcome: Outcome) => void
-  /** All participants know the outcome, or need not. */
+  /** Called when all participants have acknowledged a commit, or at once for an abort. */
   readonly onEnded: () => void
 }
 
@@ -40,7 +43,7 @@ export class TwoPhaseCommit {
     this.unprepared = new Set(options.parts.keys())
   }
 
-  /** The first phase. */
+  /** Phase 1: asks all participants to prepare. */
   start(): void {
     const { world, shards, parts, open } = this.options
     for (const [shard, part] of parts) {
@@ -75,7 +78,7 @@ export class TwoPhaseCommit {
     for (const cancel of this.cancels) cancel()
   }
 
-  /** Logs the decision to commit. A participant in doubt may have decided on abort before. */
+  /** Logs the decision to commit. An in-doubt participant may have logged an abort first, which then wins. */
   private decide(at: number): void {
     const { shards, transaction, open, has } = this.options
     const outcome = { kind: 'commit', at } as const
@@ -85,7 +88,7 @@ export class TwoPhaseCommit {
     else shards.ask(home, question, (decided) => this.finish(decided.outcome))
   }
 
-  /** The second phase: a commit is sent until all participants have answered, an abort once. */
+  /** Phase 2: a commit is resent until all participants have acknowledged it, an abort only for `ABORT_MS`. */
   private finish(outcome: Outcome, then = (): void => {}): void {
     const { world, shards, transaction, parts, onDecided, onEnded } = this.options
     onDecided(outcome)

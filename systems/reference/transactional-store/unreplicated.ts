@@ -3,19 +3,19 @@ import type { Storage } from '../../../harness/index.ts'
 import type { Completion } from '../raft/interfaces.ts'
 import { LoggedMachine, type StateMachine } from '../shared/logged-machine.ts'
 
-/** What a shard needs of its log. A Raft node has the same methods. */
+/** The log interface that a shard needs. `RaftNode` also implements it. */
 export interface ShardLog<Command, Result> {
   /** The node that serves the shard, as far as this one knows. */
   readonly knownLeader: string | null
   /** @returns false when this node does not serve the shard */
   propose(command: Command, completion: Completion<Result>): boolean
-  /** Calls back when this node is confirmed to serve the shard. @returns as `propose` */
+  /** Calls back when this node is confirmed to serve the shard. @returns false when it does not serve the shard */
   confirmLeadership(completion: Completion<void>): boolean
 }
 
 /**
- * A log on one disk. A command is applied when it and all earlier ones are safe. After a restart, commands that may not
- * be safe yet are applied, too, because others may rely on them; so the shard must not answer before the next sync.
+ * A log on a single disk. A command is applied once it and all earlier ones are synced. After a restart, all logged commands
+ * are applied, including ones that may not be synced yet, so the shard must not answer before the next sync.
  */
 export class Unreplicated<Command, Result> implements ShardLog<Command, Result> {
   readonly knownLeader = null

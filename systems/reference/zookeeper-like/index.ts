@@ -32,7 +32,7 @@ const lock = {
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
   summary: 'ZooKeeper-style coordination service: Zab, znodes, sessions and watches',
-  // A server that has lost its disk would vote as if it had promised nothing.
+  // A server that has lost its disk would vote as if it had never acknowledged an epoch or a proposal.
   spareDisks: 0,
   sizes: { default: 3, allowed: [3, 5] },
   options: recipeOptions,

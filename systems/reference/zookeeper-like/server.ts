@@ -1,6 +1,7 @@
 /**
- * A server (Hunt and others 2010, section 4.4). It answers reads from its own tree, forwards writes to the leader, and keeps the
- * watches of its clients. Notifications travel with the next answer, so they come before anything that shows the change.
+ * A ZooKeeper-style server (Hunt and others 2010, section 4.4). It answers reads from its own tree, forwards writes to the
+ * leader, and keeps its clients' watches. Notifications are attached to the next reply, so a client never sees a change
+ * before its notification.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { refuse, reply } from '../shared/replies.ts'
@@ -14,7 +15,7 @@ export type Notification = readonly [path: string, zxid: number]
 
 interface Connection {
   readonly session: string
-  /** Paths with a one-time watch, and the parent whose children a persistent watch reports. */
+  /** Paths with a one-time watch. `watchedParent` is the parent whose children have a persistent watch. */
   readonly watches: Set<string>
   watchedParent?: string
   readonly notifications: Notification[]
@@ -29,7 +30,7 @@ export class Server implements Program {
   private readonly tree = new Tree((path) => this.fireWatches(path))
   private readonly zab: Zab<Txn>
   private readonly connections = new Map<string, Connection>()
-  /** Sessions that were active here since the last tick; on the leader also when each was last active. */
+  /** Sessions that were active here since the last tick. The leader also records in `activeAt` when each was last active. */
   private readonly active = new Set<string>()
   private readonly activeAt = new Map<string, number>()
 
@@ -65,7 +66,7 @@ export class Server implements Program {
       refuse(world, message, 'temporarily-unavailable', 'try another server')
   }
 
-  /** A session that moves here must not go back in time. Its watches fire at once if it has missed a change. */
+  /** Refuses a session that has seen a later zxid than this server. Watches that have missed a change fire at once. */
   private connect(message: Message): boolean {
     const { session, lastZxid, watches } = message.body as Body & {
       session: string
@@ -100,7 +101,7 @@ export class Server implements Program {
       const waitMs = connection.notifications.length > 0 ? 0 : (body.waitMs as number)
       world.after(waitMs, () => connection.pending === message && this.answer(connection, {}))
     } else if (body.txn === undefined) this.answer(connection, this.read(body, connection))
-    // `sync` is a transaction without an effect. Its commit proves that the leader still leads.
+    // `sync` is a no-op transaction. Its commit proves that the leader has not been deposed.
     else if (body.type === 'sync' && this.bug === 'ZL5' && this.leads) this.answer(connection, {})
     else if (this.leads) this.zab.broadcast(body.txn as Txn)
     else world.send(this.zab.leader!, { type: 'REQUEST', txn: body.txn })
@@ -155,7 +156,7 @@ export class Server implements Program {
     }
   }
 
-  /** Only the leader expires sessions, by a transaction. A new leader gives each its whole timeout again. */
+  /** Only the leader expires sessions, by committing a transaction. A new leader restarts every session's timeout. */
   private trackSessions(): void {
     const { world, zab, active, activeAt } = this
     if (zab.leader !== undefined && active.size > 0)

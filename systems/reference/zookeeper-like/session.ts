@@ -1,6 +1,6 @@
 /**
- * The client library. When its server does not answer, a session moves to the next one, with its last zxid and its watches
- * (Hunt and others 2010, section 4.4), and sends the request again.
+ * The client library. When its server does not answer, a session reconnects to the next one with its last zxid and its
+ * watches (Hunt and others 2010, section 4.4), and resends the request.
  */
 import { type Body, type ClientContext, DefiniteError } from '../../../harness/index.ts'
 import type { CreateMode, ZnodeSession } from '../../shared/znodes.ts'
@@ -29,7 +29,7 @@ export class MovingSession implements ZnodeSession {
   /** Path → the zxid of the znode when the watch was set. */
   private readonly watches = new Map<string, number>()
 
-  /** @param signal returns that of the current operation */
+  /** @param signal returns the abort signal of the current operation */
   constructor(
     private readonly context: ClientContext,
     private readonly signal: () => AbortSignal,
@@ -59,7 +59,7 @@ export class MovingSession implements ZnodeSession {
         ? undefined
         : connections.call<Answer>(name, { connection, ...body }, signal, waitMs + ANSWER_MS)
     })
-    // No definite failure: an earlier attempt of a write may have succeeded.
+    // This is not a definite failure, because an earlier attempt of a write may have succeeded.
     if (answer.refused === 'session expired' && body.type !== 'closeSession')
       throw new Error(answer.refused)
     this.lastZxid = answer.zxid

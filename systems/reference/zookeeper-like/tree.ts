@@ -12,7 +12,7 @@ export type Write =
       readonly ephemeral?: boolean
       readonly sequential?: boolean
     }
-  /** With a version, only if the znode has it. */
+  /** If `version` is given, succeeds only if the znode has that version. */
   | {
       readonly f: 'setData'
       readonly path: string
@@ -20,21 +20,21 @@ export type Write =
       readonly version?: number
     }
 
-/** The xids of a session increase. */
+/** `xid` is a sequence number that increases within a session. */
 export type Txn = Write & { readonly session: string; readonly xid: number }
 
 export interface Outcome {
   readonly refused?: 'session expired' | 'no node' | 'node exists' | 'bad version'
-  /** Of a new znode. */
+  /** The path of the znode that was created or changed. */
   readonly path?: string
-  /** Of the transaction. */
+  /** The zxid of the transaction. */
   readonly revision?: number
 }
 
 export interface Znode {
   readonly text: string
   readonly version: number
-  /** The transaction that last changed it. */
+  /** The transaction that last changed the znode. */
   readonly zxid: number
 }
 
@@ -51,7 +51,7 @@ export class Tree {
   readonly znodes = new Map<string, Znode>()
   readonly sessions = new Map<string, Session>()
   private readonly closed = new Set<string>()
-  /** By parent: its children, how many it ever had, and the transaction that created the last. */
+  /** By parent path: its children, how many were ever created, and the zxid of the latest creation. */
   readonly parents = new Map<
     string,
     { readonly children: Set<string>; count: number; zxid: number }
@@ -60,7 +60,7 @@ export class Tree {
 
   constructor(private readonly onChange: (path: string) => void) {}
 
-  /** A request that is sent again is not executed again, and neither is one that a later one has overtaken: FIFO client order. */
+  /** Skips a request that is a duplicate or that a later one has overtaken, which preserves FIFO client order. */
   apply(zxid: number, txn: Txn): Outcome {
     this.zxid = zxid
     if (

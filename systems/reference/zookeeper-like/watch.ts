@@ -1,6 +1,7 @@
 /**
- * Persistent watches, used as for the real ZooKeeper (systems/zookeeper/watch.ts): each transaction creates one znode whose
- * name tells its changes. Such a watch ends when its session moves, because it would miss what happens meanwhile.
+ * The watch workload, with persistent watches as for the real ZooKeeper (systems/zookeeper/watch.ts). Each transaction
+ * creates one znode whose name encodes its changes. A watch ends when its session moves to another server, because it would
+ * miss the changes in between.
  */
 import {
   type ClientContext,
@@ -41,7 +42,7 @@ export const performWatches = (
   return async ({ f, value }) => {
     if (f === 'watch') return watch(value)
     if (f === 'compact') throw new DefiniteError('this system has no compaction')
-    // Without snapshots, a longer log would change nothing.
+    // This system has no snapshots, so extra load would only lengthen the log. Just wait.
     if (f === 'load') return cluster.sleep(value).then(() => value)
     if (f === 'read') {
       await session.sync()

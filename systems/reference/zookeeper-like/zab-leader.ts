@@ -17,7 +17,7 @@ export interface Position {
 export const isLater = (a: Position, b: Position): boolean =>
   a.currentEpoch === b.currentEpoch ? a.lastZxid > b.lastZxid : a.currentEpoch > b.currentEpoch
 
-/** A follower gives up a leader that is silent for so long, ms. A leader waits several times as long for a quorum. */
+/** A follower abandons a leader that is silent for this long, ms. A leader waits two or five times as long for a quorum. */
 export const TIMEOUT_MS = 300
 const BATCH = 200
 
@@ -36,7 +36,7 @@ export interface Replica<Txn> {
 }
 
 interface Follower {
-  /** How much of the leader's history it has. */
+  /** How many entries of the leader's history the follower has. */
   length: number
   /** Whether it has acknowledged NEWLEADER. */
   isSynchronized: boolean
@@ -45,7 +45,7 @@ interface Follower {
 
 export class ZabLeader<Txn> {
   private phase: 'starting' | 'discovery' | 'synchronization' | 'broadcast' | 'ended' = 'starting'
-  /** Those that have acknowledged the epoch, including the leader itself. */
+  /** The servers that have acknowledged the epoch, including the leader itself. */
   private readonly followers = new Map<string, Follower>()
   private readonly world: World
   private readonly quorum: number
@@ -74,7 +74,7 @@ export class ZabLeader<Txn> {
     this.phase = 'ended'
   }
 
-  /** Sends again what may have been lost, which is also the heartbeat. */
+  /** Steps down without a quorum. Otherwise resends anything that may have been lost, which doubles as the heartbeat. */
   tick(): void {
     const since = this.world.steady() - (this.isEstablished ? 5 : 2) * TIMEOUT_MS
     const heard = [...this.followers.values()].filter(({ heardAt }) => heardAt > since)
@@ -116,7 +116,7 @@ export class ZabLeader<Txn> {
       replica.stepDown()
       return
     }
-    // Two histories that have the same zxid are equal up to it.
+    // Two histories that contain the same zxid are identical up to it.
     const ends = answer.ends as Readonly<Record<number, number>>
     const length =
       replica.history.findLastIndex(({ zxid }) => zxid <= (ends[epochOf(zxid)] ?? 0)) + 1
@@ -147,7 +147,7 @@ export class ZabLeader<Txn> {
     const { replica, world } = this
     const follower = this.followers.get(name)
     if (follower === undefined || this.phase === 'ended') return
-    // A late acknowledgement only makes the leader send something again.
+    // A stale acknowledgement lowers `length`, which is harmless: the leader just resends some proposals.
     Object.assign(follower, {
       length,
       isSynchronized: true,

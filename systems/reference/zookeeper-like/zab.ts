@@ -1,7 +1,14 @@
 /**
- * Zab, ZooKeeper's atomic broadcast (Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems",
- * 2011, section IV): the election, and a follower's part of the three phases. zab-leader.ts has the leader's part. As in ZooKeeper,
- * the election picks the server with the latest history, so the leader never has to fetch one. There are no snapshots.
+ * Zab, ZooKeeper's atomic broadcast (Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup
+ * systems", 2011, section IV). This file has the election and the follower's side; zab-leader.ts has the leader's.
+ *
+ * A new leader goes through three phases. In discovery, a quorum promises to ignore earlier epochs. In synchronization, the
+ * quorum adopts the leader's history. In broadcast, each transaction commits after one round trip to a quorum. For example,
+ * if the leader's history is A B and a follower's is A B C, with C left uncommitted by an earlier epoch, synchronization
+ * truncates C.
+ *
+ * As in ZooKeeper, the election picks the server with the latest history, so the leader never has to fetch one. There are no
+ * snapshots.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
@@ -16,7 +23,7 @@ import {
 } from './zab-leader.ts'
 
 const TICK_MS = 60
-/** Each server has its own epochs: those that leave its place among the nodes when divided by this. */
+/** A server uses only epochs that equal its index modulo this number, so no two servers propose the same epoch. */
 const MOST_SERVERS = 8
 
 type Vote = Position & { readonly acceptedEpoch: number }
@@ -93,13 +100,13 @@ export class Zab<Txn> implements Replica<Txn> {
       this.following = undefined
     this.leading?.tick()
     if (!this.following && !this.leading) this.elect()
-    // With a fixed period, two candidates could depose each other in the same rhythm for ever.
+    // The jitter keeps two candidates from deposing each other in lockstep forever.
     world.after(TICK_MS * (0.5 + world.random()), () => this.tick())
   }
 
   private receiveVote(src: string, vote: Vote): void {
     this.votes.set(src, { at: this.world.steady(), ...vote })
-    // That server can never follow this leader.
+    // The voter has accepted a later epoch, so it can never follow this leader.
     if (vote.acceptedEpoch > this.epochs.acceptedEpoch) this.stepDown()
   }
 
@@ -152,7 +159,7 @@ export class Zab<Txn> implements Replica<Txn> {
     }
     if (from <= history.length)
       for (const proposal of proposals.slice(history.length - from)) this.append(proposal)
-    // After the history, so that a power failure cannot leave the new epoch without it.
+    // Write the epoch after the history, so that a power failure cannot leave the new epoch with the old history.
     if (isNew) this.setEpochs({ currentEpoch: epoch })
     const isUpToDate =
       this.following?.isUpToDate === true || (committed !== null && committed <= history.length)

@@ -1,7 +1,7 @@
 import { SimDisk } from '../../../../harness/cluster/sim/disk.ts'
 import type { Body, Storage, World } from '../../../../harness/index.ts'
 
-/** A `World` whose time and wall clock the test sets. It keeps the messages that the node sends. */
+/** A `World` in which the test controls time and the wall clock. It records the messages that the node sends. */
 export class TestWorld implements World {
   readonly nodes = ['n1', 'n2', 'n3']
   readonly disk = new SimDisk()
@@ -11,7 +11,7 @@ export class TestWorld implements World {
   clockErrorMs = 0
   private timers: { readonly at: number; readonly callback: () => void }[] = []
 
-  /** @param sync when what was written is safe */
+  /** @param sync decides when a disk sync completes; by default, at once */
   constructor(
     readonly self: string,
     sync: (then: () => void) => void = (then) => then(),
@@ -43,7 +43,7 @@ export class TestWorld implements World {
     this.elapsedMs = until
   }
 
-  /** The node crashes, and its timers are gone. */
+  /** Simulates a crash by dropping the node's timers. */
   kill(): void {
     this.timers = []
   }

@@ -1,6 +1,7 @@
 /**
- * Clients of transactional systems, by data type. Each call is a transaction on keys: a list or a register is one key, and rows
- * lie in partitions. Calls read before they write, as applications do, and rely on the system to prevent changes in between.
+ * Clients of the transactional systems, one per workload. Each call runs as one transaction: a list or a register is a
+ * single key, and rows belong to partitions. As in an application, a call reads before it writes and relies on the system's
+ * isolation to prevent changes in between.
  */
 import {
   type BankCall,
@@ -22,7 +23,7 @@ import { type AfterSilence, type Transaction, Transactions } from './transaction
 
 export interface Operation<C extends Call> {
   readonly access: (call: C) => Access
-  /** @throws DefiniteError when the call must not happen */
+  /** @throws DefiniteError to abort the transaction */
   readonly work: (transaction: Transaction, call: C) => Promise<C['value']>
 }
 

@@ -52,7 +52,7 @@ describe('wound-wait', () => {
 })
 
 describe('granularities', () => {
-  test('a transaction that has read a partition and adds a row lets others read rows, but not write them', () => {
+  test('a transaction that scans a partition and inserts a row lets others read rows, but not write them', () => {
     const table = new LockTable()
     table.claim(claim(older, 'p', 'S'))
     table.claim(claim(older, 'p', 'IX'))
@@ -61,7 +61,7 @@ describe('granularities', () => {
     expect(names(table.claim(claim(younger, 'p', 'IX')))).toEqual([])
   })
 
-  test('two transactions add rows to a partition that no transaction has read', () => {
+  test('two transactions can insert rows concurrently into a partition that is not being scanned', () => {
     const table = new LockTable()
     table.claim(claim(older, 'p', 'IX'))
     expect(names(table.claim(claim(younger, 'p', 'IX')))).toEqual(['younger'])
@@ -78,7 +78,7 @@ test('claimNow takes no lock if one of the claims conflicts', () => {
   expect(table.holds('older', 'y', 'S')).toBe(true)
 })
 
-/** The specification: compatible modes, and which transactions hold or want which locks. */
+/** The test's model: which modes are compatible, and which transactions hold or wait for which locks. */
 class Oracle {
   readonly held = new Map<string, Claim[]>()
   readonly wanted = new Map<string, Claim[]>()
@@ -120,7 +120,7 @@ const steps = fc.array(
   { maxLength: 40 },
 )
 
-/** Plays steps as nodes do: a transaction that waits makes no other claim and is not pinned. */
+/** Runs the steps as a node would: a waiting transaction makes no other claim and is not pinned. */
 const play = (played: readonly Step[], look: (oracle: Oracle, table: LockTable) => void): void => {
   const table = new LockTable()
   const oracle = new Oracle()

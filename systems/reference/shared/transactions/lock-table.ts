@@ -1,15 +1,22 @@
 /**
- * Locks on partitions and on their rows, with intention locks (Gray, Lorie, Putzolu, Traiger, "Granularity of locks
- * and degrees of consistency in a shared data base", 1976). There are no deadlocks: an older transaction wounds a
- * younger one that is in its way, and a younger one waits (Rosenkrantz, Stearns, Lewis, "System level concurrency
- * control for distributed database systems", 1978, section 4: WOUND-WAIT).
+ * A lock table for partitions and their rows, with intention locks (Gray, Lorie, Putzolu, Traiger, "Granularity of locks and
+ * degrees of consistency in a shared data base", 1976). Wound-wait prevents deadlocks: an older transaction wounds (aborts)
+ * a younger one that holds a conflicting lock, and a younger one waits for an older one (Rosenkrantz, Stearns, Lewis,
+ * "System level concurrency control for distributed database systems", 1978, section 4). A prepared transaction cannot be
+ * wounded here; it is reported to the caller instead.
+ *
+ * Example: T1 is older than T2, and both want an exclusive lock on x. If T1 has it, T2 waits. If T2 has it, T1 gets it at
+ * once and T2 loses all its locks.
+ *
+ * Granting compares each waiter of a lock with its holders and with the older waiters, so it is at worst quadratic in the
+ * number of transactions at that lock.
  */
 import { isRow, partitionOf } from './messages.ts'
 
-/** Intention to share or to change a part; shared; shared with the intention to change a part; exclusive. */
+/** Intention shared, intention exclusive, shared, shared with intention exclusive, and exclusive. */
 export type Mode = 'IS' | 'IX' | 'S' | 'SIX' | 'X'
 
-/** A transaction. One that began earlier is older; of two that began together, the one with the smaller name. */
+/** A transaction. The earlier it began, the older it is; the smaller name breaks a tie. */
 export interface Owner {
   readonly name: string
   readonly began: number
@@ -21,22 +28,22 @@ export interface Claim {
   readonly mode: Mode
 }
 
-/** What a change of the table has caused. */
+/** The effects of a claim or a release. */
 export interface Turn {
-  /** Claims that are held from now on. */
+  /** Claims that are now granted. */
   readonly granted: readonly Claim[]
   /** Transactions that have lost all their locks, and must not commit. */
   readonly wounded: readonly string[]
   /**
-   * Younger transactions in the way that are prepared, so only their coordinators may abort them. They should, because
-   * on another node such a transaction may wait for the older one.
+   * Younger transactions that hold a conflicting lock but are prepared, so that only their coordinators can abort them. The
+   * caller should ask for that, because such a transaction may be waiting for the older one on another node.
    */
   readonly prepared: readonly string[]
 }
 
 interface Lock {
   readonly holders: Map<string, Claim>
-  /** At most one claim of each owner, the oldest first. */
+  /** At most one claim per transaction, oldest first. */
   waiting: readonly Claim[]
 }
 
@@ -46,7 +53,7 @@ export class LockTable {
   private readonly touched = new Map<string, Set<string>>()
   private readonly pinned = new Set<string>()
 
-  /** Asks for a lock, or for a stronger mode of one that is held. O(owners of the lock). */
+  /** Requests a lock, or upgrades one that the transaction already holds. */
   claim({ owner, lock: name, mode }: Claim): Turn {
     const lock = this.lockNamed(name)
     const held = lock.holders.get(owner.name)?.mode
@@ -67,7 +74,7 @@ export class LockTable {
     return { granted: [...freed].flatMap((one) => this.admit(one)), wounded, prepared }
   }
 
-  /** Takes all of these locks, or none; nobody waits or is wounded. @returns whether it took them */
+  /** Takes all of these locks or none, without waiting or wounding. @returns whether it took them */
   claimNow(claims: readonly Claim[]): boolean {
     const isFree = (claim: Claim): boolean =>
       [...(this.locks.get(claim.lock)?.holders.values() ?? [])].every(
@@ -84,12 +91,12 @@ export class LockTable {
     return held !== undefined && both(held, mode) === held
   }
 
-  /** The transaction is prepared: it can no longer be wounded. */
+  /** Marks a transaction as prepared, so that it can no longer be wounded. */
   pin(owner: string): void {
     this.pinned.add(owner)
   }
 
-  /** Releases all locks of a transaction, or only one. O(its locks and the claims that wait for them). */
+  /** Releases all locks of a transaction, or just the lock `only`. */
   release(owner: string, only?: string): Turn {
     const freed = only === undefined ? this.forget(owner) : this.drop(owner, only)
     return { granted: freed.flatMap((one) => this.admit(one)), wounded: [], prepared: [] }
@@ -117,7 +124,7 @@ export class LockTable {
     return claim
   }
 
-  /** Grants waiting claims. None overtakes an older one that conflicts with it. */
+  /** Grants waiting claims. A claim never overtakes an older one that conflicts with it. */
   private admit(name: string): readonly Claim[] {
     const lock = this.lockNamed(name)
     const granted: Claim[] = []
@@ -132,7 +139,7 @@ export class LockTable {
     return granted
   }
 
-  /** @returns the locks that it held or waited for */
+  /** Removes a transaction from the table. @returns the locks that it held or waited for */
   private forget(owner: string): readonly string[] {
     this.pinned.delete(owner)
     return [...(this.touched.get(owner) ?? [])].flatMap((name) => this.drop(owner, name))
@@ -153,7 +160,7 @@ export class LockTable {
 const isOlder = (one: Owner, other: Owner): boolean =>
   one.began < other.began || (one.began === other.began && one.name < other.name)
 
-/** The modes that others may hold beside each mode (Gray and others 1976, table 1). */
+/** For each mode, the modes that other transactions may hold at the same time (Gray and others 1976, table 1). */
 const compatible: Readonly<Record<Mode, readonly Mode[]>> = {
   IS: ['IS', 'IX', 'S', 'SIX'],
   IX: ['IS', 'IX'],

@@ -1,7 +1,7 @@
 /**
- * What clients of transactions send to the node that coordinates them. Values are read while the transaction runs.
- * Writes stay with the client until it asks for the commit (Kung & Robinson 1981, section 2; Corbett and others 2012,
- * section 4.2.1). A node answers a repeated request as it did before.
+ * The messages from a client to the node that coordinates its transactions. Reads go to the node at once, but the client
+ * buffers its writes until the commit (Kung & Robinson 1981, section 2; Corbett and others 2012, section 4.2.1). A node
+ * gives a retried request the same answer as before.
  */
 import type { Json } from '../../../../harness/index.ts'
 
@@ -9,31 +9,31 @@ export type Access = 'read-only' | 'read-write'
 export type Write = readonly [key: string, value: Json]
 
 export type TransactionRequest =
-  /** Answered with a name that no other transaction of any run has. */
+  /** Returns a transaction name that is unique across all runs of all nodes. */
   | { readonly type: 'begin'; readonly access: Access }
   | { readonly type: 'read'; readonly transaction: string; readonly keys: readonly string[] }
   /** Reads all rows of a partition. */
   | { readonly type: 'scan'; readonly transaction: string; readonly partition: string }
-  /** Answered with an error that is definite if the transaction is certainly not committed. */
+  /** An error reply is definite only if the transaction certainly did not commit. */
   | { readonly type: 'commit'; readonly transaction: string; readonly writes: readonly Write[] }
-  /** Has no answer. */
+  /** Gets no reply. */
   | { readonly type: 'abort'; readonly transaction: string }
 
-/** What is read: some keys, or all rows of a partition. */
+/** The target of a read: some keys, or all rows of a partition. */
 export type Wanted =
   | { readonly keys: readonly string[]; readonly partition?: never }
   | { readonly keys?: never; readonly partition: string }
 
-/** The partition of a row `partition:row`; any other key is a partition of its own. */
+/** The partition of a row key `partition:row`. Any other key is its own partition. */
 export const partitionOf = (key: string): string => key.split(':', 1)[0]!
 
 export const isRow = (key: string): boolean => key.includes(':')
 
-/** Whether some of the writes change what is read. */
+/** Whether any of the writes changes the keys or the partition being read. */
 export const affects = (writes: readonly Write[], wanted: Wanted): boolean =>
   writes.some(([key]) => wanted.keys?.includes(key) ?? partitionOf(key) === wanted.partition)
 
-/** Groups keys by the place that stores them. */
+/** Groups keys by the shard or group that stores them. */
 export const groupKeys = (
   keys: readonly string[],
   placeOf: (key: string) => string,

@@ -1,7 +1,7 @@
 /**
- * Transactions as clients run them. Nothing happens before the client asks for the commit, so a transaction that ends
- * earlier has certainly failed. Only the coordinating node knows the outcome of a commit: a client without an answer
- * asks again about the same transaction, and if it never gets one, the outcome is unknown.
+ * The client side of transactions. Nothing takes effect before the client requests the commit, so a transaction that ends
+ * earlier has definitely failed. Only the coordinator knows the outcome of a commit. A client that gets no reply asks again
+ * about the same transaction; if it never gets one, the outcome is indeterminate.
  */
 import {
   type Body,
@@ -16,13 +16,13 @@ import { type Access, partitionOf, type TransactionRequest, type Write } from '.
 
 /** How long a node may take to answer before the client asks again, ms. */
 const ANSWER_MS = 400
-/** The same for clients that run the transaction again (TX12). */
+/** The commit timeout of clients that rerun the whole transaction (seeded bug TX12), ms. */
 const IMPATIENT_ANSWER_MS = 100
 const RETRY_MS = 20
-/** No client waits for the answer to `abort`, ms. */
+/** `abort` gets no reply, so the client hardly waits, ms. */
 const ABORT_MS = 1
 
-/** What a client does in a transaction. It reads its own writes. */
+/** The operations available inside a transaction. A transaction reads its own writes. */
 export interface Transaction {
   /** The values of the keys, in their order. @throws DefiniteError when the transaction was aborted */
   read(...keys: readonly string[]): Promise<readonly Json[]>
@@ -56,7 +56,7 @@ export class Transactions {
     try {
       value = await work(open)
     } catch (error) {
-      // A refusal reports a value that was read, which only a commit confirms.
+      // A refusal reports a value that was read, and only a commit validates that read.
       if (error instanceof Refused) await this.commit(transaction, [], signal)
       else
         await this.send(
@@ -100,7 +100,7 @@ export class Transactions {
   private async ask(request: TransactionRequest, signal: AbortSignal): Promise<Body> {
     for (let attempt = 1; ; attempt++) {
       const answer = await this.send(request, signal, ANSWER_MS).catch((error: unknown) => {
-        // An earlier attempt may still arrive.
+        // Only the first attempt can fail definitely: after that, an earlier one may still arrive.
         if (error instanceof DefiniteError && attempt === 1) throw error
         return undefined
       })
@@ -150,7 +150,7 @@ class OpenTransaction implements Transaction {
   }
 }
 
-/** @throws DefiniteError with the message of another error */
+/** Rethrows any error as a DefiniteError. */
 const throwDefinite = (error: unknown): never => {
   if (error instanceof DefiniteError) throw error
   throw new DefiniteError(error instanceof Error ? error.message : String(error))

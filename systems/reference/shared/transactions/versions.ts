@@ -25,7 +25,7 @@ export class Versions<V extends Version> {
     return this.keys.get(key)?.versions.at(-1)
   }
 
-  /** The latest version at a time; `truncated` when that was dropped. */
+  /** The latest version at or before `at`; `truncated` if that version has been dropped. */
   asOf(key: string, at: number): V | 'truncated' | undefined {
     const { versions = [], isTruncated = false } = this.keys.get(key) ?? {}
     return versions.findLast((one) => one.at <= at) ?? (isTruncated ? 'truncated' : undefined)

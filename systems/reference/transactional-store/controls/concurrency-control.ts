@@ -1,15 +1,13 @@
-/** How a shard isolates transactions from each other. The defaults are those of a control without locks. */
+/** How a shard isolates transactions from each other. The default methods take no locks. */
 import type { Wanted } from '../../shared/transactions/messages.ts'
 import type { Part, Reader } from '../commands.ts'
 import type { Machine, WrittenVersion } from '../machine.ts'
 
-/** Called once: whether the transaction may continue. */
+/** Called once, with whether the transaction may continue. */
 export type Then = (may: boolean) => void
 
 export abstract class ConcurrencyControl {
-  /**
-   * Whether reads are checked when the transaction commits. Otherwise the shard must know that it has the latest state.
-   */
+  /** Whether reads are validated at commit. If they are not, the shard must confirm its leadership before each read. */
   readonly validatesReads: boolean = true
 
   constructor(protected readonly machine: Machine) {}
@@ -19,7 +17,7 @@ export abstract class ConcurrencyControl {
     then(true)
   }
 
-  /** What a transaction sees of a key; `truncated` if that version was dropped. */
+  /** The version of a key that a transaction sees; `truncated` if that version has been dropped. */
   read(_reader: Reader, key: string): WrittenVersion | 'truncated' | undefined {
     return this.machine.versions.latest(key)
   }
@@ -29,20 +27,20 @@ export abstract class ConcurrencyControl {
     return 0
   }
 
-  /** Calls back when a part may be prepared, as far as the state machine does not validate it. */
+  /** Calls back when a part may be proposed for preparing. The state machine may still reject it in validation. */
   admitPrepare(_part: Part, then: Then): void {
     then(true)
   }
 
-  /** Whether everything that a transaction without writes has read was true at one moment. */
+  /** Whether all reads of a read-only transaction were valid at a single point in time. */
   abstract isConsistent(part: Part): boolean
 
-  /** A part was prepared before this node served the shard. */
+  /** Takes over a part that was prepared before this node began to serve the shard. */
   restorePrepared(_part: Part): void {}
 
-  /** A transaction has ended here. */
+  /** Called when a transaction has ended at this shard. */
   end(_transaction: string): void {}
 
-  /** To be called regularly: ends transactions whose clients are gone. */
+  /** Called periodically to end transactions whose clients have gone silent. */
   tick(): void {}
 }

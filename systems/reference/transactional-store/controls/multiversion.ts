@@ -1,8 +1,11 @@
 /**
- * Snapshot isolation (Berenson and others, "A Critique of ANSI SQL Isolation Levels", 1995, section 4.2) over shards,
- * as in Percolator (Peng & Dabek 2010, section 2.2). One clock gives the timestamps of all snapshots and commits. A
- * transaction reads the versions that were committed before its snapshot, and waits for prepared transactions that may
- * still commit one. Of two overlapping transactions that write the same key, the first committer wins.
+ * Snapshot isolation (Berenson and others, "A Critique of ANSI SQL Isolation Levels", 1995, section 4.2) across shards, as
+ * in Percolator (Peng & Dabek 2010, section 2.2). A single timestamp oracle orders all snapshots and commits. A transaction
+ * reads the versions that were committed before its snapshot, and waits for prepared transactions that may still commit such
+ * a version. If two concurrent transactions write the same key, the first committer wins.
+ *
+ * Example: T1 and T2 take snapshots at 3 and 4, and T1 commits x at 5. T2 still reads the old x, and aborts if it also
+ * writes x.
  */
 import { affects, type Wanted } from '../../shared/transactions/messages.ts'
 import { extract } from '../../shared/world.ts'
@@ -19,7 +22,7 @@ interface WaitingRead {
 export class Multiversion extends ConcurrencyControl {
   override readonly validatesReads = false
   private readonly waiting: WaitingRead[] = []
-  /** TX10: transaction → this shard's own snapshot for it. */
+  /** For seeded bug TX10: transaction → the snapshot that this shard took for it. */
   private readonly ownSnapshots = new Map<string, number>()
 
   override admitRead(reader: Reader, wanted: Wanted, then: Then): void {
@@ -32,7 +35,7 @@ export class Multiversion extends ConcurrencyControl {
     return this.machine.versions.asOf(key, this.snapshotOf(reader))
   }
 
-  /** A snapshot always is. */
+  /** Reads from a snapshot are always consistent. */
   isConsistent(): boolean {
     return true
   }
@@ -61,7 +64,7 @@ export class Multiversion extends ConcurrencyControl {
   }
 }
 
-/** Whether no other transaction has written one of its keys since the snapshot, or is about to. */
+/** Whether no key that the transaction writes was committed after its snapshot, or is written by a prepared transaction. */
 export const isFirstCommitter: Validate = ({ began, writes }, machine) => {
   if (machine.has('TX9')) return true
   const written = new Set(writes.map(([key]) => key))

@@ -1,8 +1,11 @@
 /**
- * Optimistic concurrency control (Kung & Robinson, "On Optimistic Methods for Concurrency Control", 1981). Transactions
- * read committed values without locks. When one commits, everything that it has read, or not found, must still be the
- * latest, and no transaction that is committing at the same time may write what it has read, or the other way round
- * (section 5, parallel validation).
+ * Optimistic concurrency control (Kung & Robinson, "On Optimistic Methods for Concurrency Control", 1981). Transactions read
+ * committed values without locks and are validated at commit. Every read must still be current, including reads that found
+ * nothing, and the transaction must have no read-write or write-write conflict with another one that is committing at the
+ * same time (section 5, parallel validation).
+ *
+ * Example: T1 and T2 both read x and y; T1 writes x and T2 writes y. If T1 prepares first, T2 fails validation, whether T1
+ * is still prepared or has committed. Validation compares the transaction with every prepared one on the shard.
  */
 import { partitionOf } from '../../shared/transactions/messages.ts'
 import type { Part } from '../commands.ts'

@@ -1,9 +1,9 @@
-/** The locks of a shard when another node begins to serve it. */
+/** Tests a shard's locks after a failover. */
 import { expect, test } from 'vitest'
 import { Machine } from '../machine.ts'
 import { TwoPhaseLocking } from './two-phase-locking.ts'
 
-test('a transaction that was prepared at the previous server keeps its locks until it ends', () => {
+test('a transaction that was prepared before a failover keeps its locks until it ends', () => {
   const machine = new Machine({ has: () => false, validate: () => true, versions: 3 })
   const promised = { transaction: 'n1/a/2', began: 2, lockEpoch: 1 }
   const wounded: string[] = []
@@ -24,7 +24,7 @@ test('a transaction that was prepared at the previous server keeps its locks unt
   control.admitPrepare({ ...inserted, writes: [['p:1', 1]] }, (may) => {
     if (may) admitted.push('p:1')
   })
-  // An older one asks its coordinator to give way: it cannot on its own.
+  // The older reader cannot abort the prepared transaction itself, so it asks that transaction's coordinator to.
   expect([admitted, wounded]).toEqual([['x'], ['n1/a/2']])
   control.end('n1/a/2')
   expect(admitted.toSorted()).toEqual(['p:1', 'x', 'y'])

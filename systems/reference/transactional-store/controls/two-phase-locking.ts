@@ -1,7 +1,11 @@
 /**
- * Strict two-phase locking (Bernstein, Hadzilacos, Goodman 1987, chapter 3). Locks are in memory only: a node that
- * begins to serve a shard restores those of prepared transactions, and others are lost. So a transaction's locks
- * belong to a lock epoch, and it can be prepared only in the epoch in which it has read.
+ * Strict two-phase locking (Bernstein, Hadzilacos, Goodman 1987, chapter 3): a transaction takes shared locks when it reads
+ * and exclusive locks when it prepares, and holds all of them until it ends.
+ *
+ * Locks are only in memory. A node that takes over a shard restores the locks of prepared transactions; all others are lost.
+ * To detect this, a transaction gets a lock epoch with its first lock, and can prepare only in the epoch in which it read.
+ * For example, T reads x in epoch 7 and the node restarts. T's prepare still carries epoch 7, which the shard no longer has
+ * for T, so T aborts.
  */
 import {
   type Claim,
@@ -32,7 +36,7 @@ export class TwoPhaseLocking extends ConcurrencyControl {
   private readonly waiting: WaitingLocks[] = []
 
   /**
-   * @param lastEpoch no other run that serves the shard may use the epochs after it
+   * @param lastEpoch epochs are counted from here; no other run that serves the shard may use the same ones
    * @param wound asks the coordinator of a prepared transaction to abort it
    */
   constructor(
@@ -113,7 +117,7 @@ export class TwoPhaseLocking extends ConcurrencyControl {
     this.grantWaiting()
   }
 
-  /** These transactions have lost their locks. */
+  /** Fails the waiting requests of transactions that have lost their locks. */
   private abort(transactions: readonly string[]): void {
     for (const one of transactions) this.active.delete(one)
     const aborted = extract(this.waiting, ({ owner }) => transactions.includes(owner))
