@@ -1,6 +1,6 @@
 /**
- * What a run needs of any kind of cluster: start it, wait until it serves, keep its logs, remove it. Containers and a
- * simulation are interchangeable.
+ * The interface between a run and any kind of cluster: start it, wait until it is ready, save its logs, remove it.
+ * Containers and simulations both implement it.
  */
 
 import type { Observation } from '../../checkers/shared/fault-events.ts'
@@ -19,25 +19,25 @@ export interface ClusterRequest {
   readonly system: System
   /** An image reference that replaces the system's own, for all nodes or by node. */
   readonly image?: string
-  /** For all nodes or by node; absent: the system's usual one. */
+  /** For all nodes or by node. Defaults to the system's default version. */
   readonly version?: string
   readonly nodes: number
   readonly options: OptionValues
-  /** Fault → what it needs. If the machine lacks some of it, the start fails before any node runs. */
+  /** Fault → the abilities it needs. If this machine lacks one, the start fails before any node runs. */
   readonly needs?: Readonly<Record<string, readonly Ability[]>>
-  /** Shows a line to the user who waits. */
+  /** Shows a progress message to the user. */
   readonly progress: (line: string) => void
-  /** Aborts the start; what it has created is removed before `up` rejects. */
+  /** Aborts the start. Everything created so far is removed before `up` rejects. */
   readonly signal: AbortSignal
 }
 
 export interface NodeWatch {
-  /** Returns when all processes that have ended by now are reported. Absent if they are reported at once. */
+  /** Waits until all exits so far have been reported. Absent if exits are reported immediately. */
   flush?(): Promise<void>
   stop(): void
 }
 
-/** How to reach a node after schism has ended. */
+/** How to reach a node that stays running after schism has exited. */
 export interface KeptNode {
   readonly node: string
   readonly address: string
@@ -45,7 +45,7 @@ export interface KeptNode {
   readonly shell: string
 }
 
-/** A container as a user's own driver reaches it. */
+/** The address of a container, for users who drive the cluster from their own code. */
 export interface ContainerAddress {
   readonly name: string
   readonly role: string
@@ -67,11 +67,11 @@ export interface Route {
 /** For users who drive a cluster from their own code. Covers helpers too. */
 export interface ContainerAccess {
   list(): Promise<readonly ContainerAddress[]>
-  /** For `redirectSockets` in another process; undefined if it reaches the containers directly. */
+  /** The route to pass to `redirectSockets` in another process; undefined if containers are directly reachable. */
   findRoute(): Route | undefined
   /** The last lines that a container has printed, across restarts. */
   readLog(name: string, lines: number): Promise<readonly string[]>
-  /** As `Cluster.exec`. */
+  /** Same as `Cluster.exec`. */
   exec(name: string, argv: readonly string[]): Promise<string>
   /** @throws EnvironmentError if this machine lacks what a fault needs */
   requireAbilities(fault: string, needs: readonly Ability[]): Promise<void>
@@ -79,13 +79,13 @@ export interface ContainerAccess {
 
 export type Outage = Extract<Observation, { readonly kind: 'outage' }>
 
-/** The controller's contact with a cluster that does not run in its own process. */
+/** Monitors the controller's connection to a cluster that runs outside its own process. */
 export interface Contact {
   /** Aborts with an EnvironmentError when contact is lost for good. */
   readonly lost: AbortSignal
-  /** Reports each outage when it ends. @returns a function that stops it */
+  /** Reports each outage when it ends. @returns a function that stops watching */
   watch(onOutage: (outage: Outage) => void): () => void
-  /** Returns when the cluster has answered, or contact is lost. All outages until now are reported by then. */
+  /** Waits until the cluster answers or contact is lost. By then, all earlier outages have been reported. */
   confirm(): Promise<void>
 }
 
@@ -96,12 +96,12 @@ export interface RunningCluster extends Cluster {
   /** For the report: engine, kernel, image and digest, subnet. */
   readonly facts: Readonly<Record<string, string>>
   /**
-   * Returns when the system serves. Asks it every 50 ms.
-   * @throws NotReady after `deadlineMs`, or when a node's process ended, with its last lines
+   * Waits until the system is ready, polling every 50 ms.
+   * @throws NotReady with the last log lines, after `deadlineMs` or when a node's process exits
    */
   awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void>
   /**
-   * Reports from now on each process that ends by itself, and each program that breaks the protocol. Absent if schism
+   * From now on, reports each process that exits on its own and each program that violates the protocol. Absent if schism
    * does not run the processes.
    */
   watchNodes?(observe: (observation: Observation) => void): NodeWatch
@@ -109,34 +109,34 @@ export interface RunningCluster extends Cluster {
   readOutput?(node: string): Promise<readonly string[]>
   /** The load per core of the busiest machine that runs nodes. Absent if that is always this machine. */
   readLoad?(): Promise<number>
-  /** The messages so far, where schism carries them. */
+  /** Counts the messages sent so far. Absent unless schism itself delivers them. */
   countMessages?(): Observation
-  /** Adds to the history what is known only at the end. */
+  /** Adds observations to the history that are only available at the end of the run. */
   finish?(observe: (observation: Observation) => void): Promise<void>
-  /** Writes `<node>.log` for each node into the folder: all output, with times, across restarts. */
+  /** Writes `<node>.log` for each node into the folder: all output, with timestamps, across restarts. */
   saveLogs(folder: string): Promise<void>
-  /** Starts all nodes again as a new cluster, with empty data. Absent if the nodes keep more than their data. */
+  /** Restarts all nodes as a new cluster, with empty data. Absent if nodes have state outside their data folders. */
   reset?(): Promise<void>
   /** Instead of `down`: leaves the nodes running until `schism clean`. Absent if they end with this process. */
   keep?(): Promise<readonly KeptNode[]>
-  /** Removes everything of this run. Idempotent. @throws EnvironmentError naming what could not be removed */
+  /** Removes everything that this run created. Idempotent. @throws EnvironmentError naming what could not be removed */
   down(): Promise<void>
 }
 
-/** Where one run takes place. */
+/** Provides a run with its clock and its cluster, either real or simulated. */
 export interface Environment {
-  /** The time of the run: real, or that of a simulation. */
+  /** The run's clock: real or simulated time. */
   readonly clock: Clock
-  /** The wall-clock time at which that clock stood at zero; absent where it is no real time. */
+  /** The wall-clock time at which `clock` was zero; absent for simulated time. */
   readonly origin?: Date
-  /** Sets that clock to zero. @returns the wall-clock time of it; absent where `origin` is */
+  /** Resets `clock` to zero and returns the new origin. Absent for simulated time. */
   restart?(): Date
-  /** Runs work to its end; nothing that waits on the clock goes on otherwise. */
+  /** Advances the clock until `work` settles. In a simulation, timers fire only during this call. */
   drive<T>(work: Promise<T>): Promise<T>
   up(request: ClusterRequest): Promise<RunningCluster>
 }
 
-/** Real time, on a kind of cluster that knows no other. */
+/** An environment that uses real time, for clusters that are not simulated. */
 export const realEnvironment = (
   kind: Pick<ClusterKind, 'up'>,
   clock = realClock(),
@@ -162,10 +162,10 @@ export interface CleanReport {
   readonly images: readonly string[]
 }
 
-/** Something that a kind of cluster needs or can use on this machine. */
+/** The result of checking one requirement or optional feature of a kind of cluster on this machine. */
 export interface Support {
   readonly name: string
-  /** `missing` stops every run; `limited` takes away some faults only. */
+  /** `missing` prevents all runs; `limited` only rules out some faults. */
   readonly state: 'ok' | 'limited' | 'missing'
   /** One line: what was found and, if it is not ok, what to do. */
   readonly says: string
@@ -174,12 +174,12 @@ export interface Support {
 export interface ClusterKind {
   up(request: ClusterRequest): Promise<RunningCluster>
   /**
-   * Removes what dead controllers left on this machine; with `all` also what other live ones use, and with `kept`
-   * also the clusters that were left running on purpose.
+   * Removes what dead controllers left on this machine. With `all`, also removes the runs of other live controllers; with
+   * `kept`, also the clusters that were left running on purpose.
    * @throws EnvironmentError naming what could not be removed
    */
   clean(options: { readonly all: boolean; readonly kept?: boolean }): Promise<CleanReport>
-  /** @param building first builds the images that the trials need; without them, no ability is reported */
+  /** @param building if given, missing images are built first; abilities are tested only if the images exist */
   support(building?: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly Support[]>
 }
 

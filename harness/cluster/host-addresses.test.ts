@@ -30,12 +30,12 @@ test.each([
   ['10.16.0.0/12', 'route to 10.20.0.0/16'],
   ['10.9.0.0/24', 'route to 10.9.0.1'],
   ['fd01::/80', 'route to fd01:'],
-])('%s takes addresses from the host', (subnet, reason) => {
+])('%s would shadow addresses of the host', (subnet, reason) => {
   expect(findTakenAddresses(subnet, host)).toContain(reason)
 })
 
 test.each(['10.7.0.0/16', '172.28.0.0/16', '192.168.5.0/24', '198.19.0.0/24', 'fd02::/64'])(
-  '%s takes nothing from the host',
+  '%s is safe to use on the host',
   (subnet) => {
     expect(findTakenAddresses(subnet, host)).toBeUndefined()
   },

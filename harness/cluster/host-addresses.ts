@@ -1,6 +1,6 @@
 /**
- * Decides whether a subnet would take addresses from the host. The engine routes a network's subnet to its bridge, so the
- * containers get what the host sends to these addresses.
+ * Checks whether a subnet would shadow addresses that the host uses. The engine routes a network's subnet to its bridge, so
+ * the containers would receive the host's traffic to these addresses.
  */
 import { getServers } from 'node:dns'
 import { readFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ export interface HostAddresses {
 /** Private networks (RFC 1918 and 4193), and the range for benchmarks. */
 const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '198.18.0.0/15', 'fc00::/7']
 
-/** @returns undefined if the subnet takes nothing */
+/** @returns why the subnet is unsafe to use, or undefined if it is safe */
 export const findTakenAddresses = (subnet: string, host: HostAddresses): string | undefined => {
   if (!PRIVATE.some((range) => contains(range, subnet))) return 'is not a private range'
   const server = host.nameServers.find((address) => contains(subnet, address))
@@ -42,7 +42,7 @@ const contains = (outerText: string, innerText: string): boolean => {
   return inner.length >= outer.length && list.check(inner.address, inner.family)
 }
 
-/** The engine refuses an overlap with its own networks, and a run then waits or takes another subnet. */
+/** These are ignored: the engine itself rejects an overlap with its networks, and the run then waits or picks another subnet. */
 const ENGINE_BRIDGE = /^(docker0|docker_gwbridge|br-[0-9a-f]{12}|(cni-)?podman\d+)$/
 
 /** macOS and Windows have no /proc, so only the networks of their interfaces count as routes. */

@@ -1,4 +1,4 @@
-/** What the log of a process says about its end, for every kind of cluster. */
+/** Finds the log line that explains why a process exited. Shared by all kinds of cluster. */
 import type { Exit } from '../../checkers/shared/fault-events.ts'
 import { findLoggedError } from '../../checkers/shared/log-patterns.ts'
 

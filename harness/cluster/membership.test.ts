@@ -14,18 +14,18 @@ const node = (name: string): ClusterNode => ({
   endpoint: (port) => ({ host: name, port }),
 })
 
-/** A system in memory whose requests can be lost on their way there or back, and whose nodes can be down. */
+/** An in-memory system that can lose requests or responses, and whose nodes can be down. */
 class Toy {
   readonly nodes = ['n1', 'n2', 'n3', 'n4'].map(node)
   members = new Set(['n1', 'n2', 'n3'])
   pending = new Set<string>()
   down = new Set(['n4'])
   empty = new Set(['n4'])
-  /** What happens to the next requests: `lost` never arrives, `unanswered` is carried out all the same. */
+  /** The outcomes of the next requests: `lost` never arrives; `unanswered` takes effect but gets no response. */
   fates: ('lost' | 'unanswered')[] = []
   readonly done: string[] = []
   readonly outside = new Set(['n4'])
-  /** A node that still shows an old list until this time, and this list. */
+  /** A node that reports the stale `list` until the given time. */
   lagging: { readonly node: string; readonly until: number; readonly list: MemberList } | undefined
 
   readonly processes = insideOnly(
@@ -96,7 +96,7 @@ class Toy {
 }
 
 describe('a removal', () => {
-  it('asks another node, then kills the removed one and takes its data', async () => {
+  it('is requested from another node, then kills and wipes the removed node', async () => {
     const toy = new Toy()
     await toy.membership.remove('n1')
     expect(toy.done).toEqual(['remove n1 via n2'])
@@ -106,21 +106,21 @@ describe('a removal', () => {
     expect(toy.outside).toEqual(new Set(['n1', 'n4']))
   })
 
-  it('whose answer was lost is not asked for again', async () => {
+  it('is not retried if only its response was lost', async () => {
     const toy = new Toy()
     toy.fates = ['unanswered']
     await toy.membership.remove('n1')
     expect(toy.done).toEqual(['remove n1 via n2 (unanswered)'])
   })
 
-  it('that never arrived is asked for again, elsewhere', async () => {
+  it('is retried on another node if its request was lost', async () => {
     const toy = new Toy()
     toy.fates = ['lost']
     await toy.membership.remove('n1')
     expect(toy.done).toEqual(['remove n1 via n2 (lost)', 'remove n1 via n3'])
   })
 
-  it('that is never carried out ends in an error with the system’s reason', async () => {
+  it('fails with the last error if it never takes effect', async () => {
     const toy = new Toy()
     toy.fates = Array.from({ length: 100 }, () => 'lost' as const)
     await expect(toy.membership.remove('n1')).rejects.toThrow(
@@ -131,7 +131,7 @@ describe('a removal', () => {
 })
 
 describe('an addition', () => {
-  it('whose answer was lost is looked up, and the node starts with what it must know', async () => {
+  it('is not retried if only its response was lost, and starts the node with its join files', async () => {
     const toy = new Toy()
     toy.fates = ['unanswered']
     await toy.membership.add('n4')
@@ -142,7 +142,7 @@ describe('an addition', () => {
 })
 
 describe('restoring', () => {
-  it('does nothing to a whole cluster, and leaves nodes alone that are only down', async () => {
+  it('does nothing if all members are present, even if one is down', async () => {
     const toy = new Toy()
     toy.down.add('n2')
     await toy.membership.restore()
@@ -150,14 +150,14 @@ describe('restoring', () => {
     expect(toy.down).toContain('n2')
   })
 
-  it('adds what is missing, removes the spare, and replaces a member without data', async () => {
+  it('adds missing members, removes the spare, and replaces a wiped member', async () => {
     const toy = new Toy()
     await toy.membership.remove('n1')
     await toy.membership.add('n4')
     await toy.processes.kill(['n2'])
     await toy.processes.wipe(['n2'])
     toy.done.length = 0
-    // The healing of another fault: the node must not start empty under its old name.
+    // Another fault heals here. The node must not start empty under its old name.
     await toy.processes.start(['n2'])
     await toy.membership.restore()
     expect(toy.done.map((step) => step.replace(/ via .*/, ''))).toEqual([
@@ -174,8 +174,8 @@ describe('restoring', () => {
     expect(toy.outside).toEqual(new Set(['n4']))
   })
 
-  // Found by a hunt: a slow disk delayed the change on one of two nodes, and the old list was taken for the present one.
-  it('waits until most nodes agree on the members', async () => {
+  // Found by a hunt: a slow disk delayed the change on one of two nodes, and its stale list was mistaken for the current one.
+  it('waits until a majority agrees on the member list', async () => {
     const toy = new Toy()
     toy.lagging = { node: 'n2', until: performance.now() + 300, list: toy.list() }
     await toy.membership.remove('n1')
@@ -185,7 +185,7 @@ describe('restoring', () => {
     expect(toy.done.slice(-3)).toEqual(['add n1', 'n1 joins n2,n3', 'start n1'])
   })
 
-  it('asked for several times at once is done once', async () => {
+  it('adds a missing member only once if it is called concurrently', async () => {
     const toy = new Toy()
     await toy.membership.remove('n1')
     toy.done.length = 0
@@ -193,7 +193,7 @@ describe('restoring', () => {
     expect(toy.done).toEqual(['add n1', 'n1 joins n2,n3', 'start n1'])
   })
 
-  it('goes on with an addition that was left half-way', async () => {
+  it('completes an interrupted addition', async () => {
     const toy = new Toy()
     toy.members.delete('n3')
     toy.pending.add('n3')
@@ -212,7 +212,7 @@ describe('a majority', () => {
     views: Object.fromEntries(answering.map((name) => [name, view])),
   })
 
-  it('is of those there would be, and of the cluster’s own', () => {
+  it('must hold both for the new member list and for the original cluster size', () => {
     expect(keepsMajority(members('a', 'b', 'c'), 3, { without: 'c' })).toBe(true)
     expect(keepsMajority(members('a', 'c'), 3, { without: 'c' })).toBe(false)
     expect(keepsMajority(members('a', 'b', 'c'), 5, { without: 'c' })).toBe(false)

@@ -1,8 +1,8 @@
 /**
- * Changes the members of a system, whatever is lost on the way. A request whose answer is lost may still take effect,
- * so no answer is trusted: the system's list of members is read until it shows the change, and the request is repeated
- * only while it does not. A node is added with an empty data folder, and its data is removed with it: a former member
- * must not return with old data.
+ * Adds and removes members of a system, even if requests or responses are lost. A request that times out may still take
+ * effect, so responses are ignored: we poll the member list until it shows the change, and retry the request only while it
+ * does not. A node joins with an empty data folder and is wiped on removal, because a former member must not come back with
+ * stale data.
  */
 
 import { type Clock, milliseconds, sleep } from '../clock.ts'
@@ -17,13 +17,13 @@ import { findNode } from './cluster.ts'
 
 interface MembershipParts {
   readonly protocol: MembershipProtocol
-  /** The cluster's own nodes, and spare ones that may be added. */
+  /** The cluster's original nodes. `spare` has the extra nodes that a fault may add. */
   readonly own: readonly ClusterNode[]
   readonly spare: readonly ClusterNode[]
-  /** The names of nodes that are no members, or must be added again because they lost their data; updated here. */
+  /** The nodes that are not members, or that lost their data and must be added again. This module updates the set. */
   readonly outside: Set<string>
   readonly processes: Pick<Processes, 'kill' | 'wipe' | 'start'>
-  /** Puts files into a node that does not run. */
+  /** Writes files into a stopped node. */
   readonly write: (node: string, files: Readonly<Record<string, string>>) => Promise<void>
   readonly messages: Messages
   readonly clock: Clock
@@ -36,8 +36,8 @@ const ANSWER_MS = 1_000
 const PAUSE_MS = 100
 
 /**
- * Keeps faults from starting nodes that are no members. With a membership, a node that lost its data is none, either: one
- * that started empty under its old name might vote twice.
+ * Prevents faults from starting nodes that are not members. If the system supports membership changes, a wiped node also
+ * stops counting as a member: it might vote twice if it restarted empty under its old name.
  */
 export const insideOnly = <P extends Pick<Processes, 'start' | 'wipe'>>(
   processes: P,
@@ -114,7 +114,7 @@ class Changes {
     return { ...list, views }
   }
 
-  /** The members once no change is under way, or as they are at the deadline. */
+  /** Waits until a majority agrees on the member list. At the deadline, returns the current view anyway. */
   async settled(): Promise<Members> {
     const { clock, deadlineMs } = this.parts
     const deadline = clock.now() + milliseconds(deadlineMs ?? DEADLINE_MS)
@@ -135,7 +135,7 @@ class Changes {
       await processes.wipe([name])
     }
     const taken = await this.until('taking in', name, isKnown, async (via) => {
-      // The others would take a former member that still runs for the new one.
+      // If a former member were still running, the other nodes would mistake it for the new one.
       await stop()
       await this.ask((signal) => protocol.add(via, node, signal, messages))
     })
@@ -171,7 +171,7 @@ class Changes {
     return this.ask((signal) => protocol[change](asked, node, signal, messages))
   }
 
-  /** Reads the members until they are as wanted; while they are not, asks one node after the other for the change. */
+  /** Polls until a majority agrees on a list that satisfies `holds`. Meanwhile, sends `request` to each node in turn. */
   private async until(
     what: string,
     name: string,
@@ -196,7 +196,7 @@ class Changes {
     }
   }
 
-  /** The nodes that can be asked about a node: others that answer, or itself if it is alone. */
+  /** The nodes that can take a request about `name`: the other responding nodes, or the node itself if there are none. */
   private others({ views }: Members, name: string): readonly ClusterNode[] {
     const answering = this.nodes.filter((node) => node.name in views)
     const others = answering.filter((node) => node.name !== name)
@@ -217,7 +217,7 @@ class Changes {
 const keyOf = ({ members, pending }: MemberList): string =>
   [members.toSorted().join(), pending.toSorted().join()].join('/')
 
-/** Whether most of its own members show this list. Removed nodes that still run show an old one. */
+/** Whether a majority of the members in this list report the same list. Removed nodes may still report a stale one. */
 const isDecided = (list: MemberList, views: Members['views']): boolean => {
   const key = keyOf(list)
   const agree = list.members.filter((name) => views[name] && keyOf(views[name]) === key)

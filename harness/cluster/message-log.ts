@@ -1,4 +1,4 @@
-/** Records what travels between nodes, and what happens within them. `results/report/message-lines.ts` has the format. */
+/** Records the messages between nodes and the events within them. The format is in `results/report/message-lines.ts`. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MESSAGE_LOG } from '../../results/report/message-lines.ts'
@@ -25,7 +25,7 @@ export class MessageLog {
     this.addMessage(message, '-x', reason)
   }
 
-  /** @param text begins with a word for the kind of event */
+  /** @param text its first word names the kind of event */
   addEvent(node: string, text: string): void {
     this.add(`${node} : ${text}`)
   }

@@ -3,7 +3,7 @@ import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { ClusterRequest, RunningCluster } from './cluster.ts'
 import { ReusedClusters } from './reuse.ts'
 
-/** Notes what happens to each cluster, which are numbered. */
+/** Numbers the clusters, and records what happens to each. */
 const playing = (reset?: () => Promise<void>) => {
   const events: string[] = []
   let started = 0
@@ -26,7 +26,7 @@ const playing = (reset?: () => Promise<void>) => {
   return { events, clusters, play }
 }
 
-test('the next run uses the same containers, if it needs no more of them', async () => {
+test('the next run reuses the containers if it has the same size and needs no new abilities', async () => {
   const { events, clusters, play } = playing()
   await play(3, 'partition', 'clock')
   await play(3, 'clock')

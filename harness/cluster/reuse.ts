@@ -1,6 +1,6 @@
 /**
- * Clusters that one run after the other uses. Where the data of a system is all that a run changes, its nodes get empty data
- * folders instead of new containers, which saves several seconds a run.
+ * Reuses a cluster for consecutive runs. If a run changes nothing but the system's data, the next run gets the same
+ * containers with empty data folders, which saves several seconds.
  */
 import { settleAll, succeeds } from '../promises.ts'
 import type { ClusterKind, ClusterRequest, RunningCluster } from './cluster.ts'
@@ -28,12 +28,12 @@ export class ReusedClusters implements Pick<ClusterKind, 'up'> {
       if (await succeeds(kept.cluster.reset!())) return this.lend(kept)
       await kept.cluster.down()
     }
-    // Free clusters would take time from the new one.
+    // Idle clusters would compete with the new one for CPU time.
     await this.close()
     return this.lend({ key, needs, cluster: await this.kind.up(request) })
   }
 
-  /** Removes the clusters that no run uses. */
+  /** Removes the idle clusters. */
   async close(): Promise<void> {
     const free = this.free
     this.free = []

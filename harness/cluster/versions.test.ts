@@ -19,7 +19,7 @@ const system = {
 const read = (asked?: string): string =>
   formatVersions(members, readVersions(system, members, asked))
 
-test('versions are sorted as people count', () => {
+test('versions are sorted numerically', () => {
   expect(versionsOf(system)).toEqual(['3.4.23', '3.5.4', '3.5.16', '3.10.1'])
 })
 
@@ -45,7 +45,7 @@ test.each([
   expect(() => read(asked)).toThrow(new UsageError(message))
 })
 
-test('each version has its image, and the user may give another', () => {
+test('each version has its own image, which the user can override', () => {
   const [n1] = members as [(typeof members)[0]]
   expect(imageFor(system, n1, '3.5.4', undefined)).toEqual({ conda: ['kv=3.5.4'] })
   expect(imageFor(system, n1, '3.4.23', undefined)).toBe(system.image)

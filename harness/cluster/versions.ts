@@ -1,4 +1,4 @@
-/** Which version of a system each node runs, and which image: `3.5.16`, or for single nodes `n1=3.4.23,n2=3.5.30`. */
+/** Resolves the version and image of each node. Users write `3.5.16` for all nodes, or `n1=3.4.23,n2=3.5.30` per node. */
 
 import { UsageError } from '../errors.ts'
 import type { Image } from '../plugin/container.ts'
@@ -6,7 +6,7 @@ import type { Member } from '../plugin/members.ts'
 import type { System } from '../plugin/system.ts'
 import { suggestion } from '../suggestion.ts'
 
-/** Reads a value for all nodes, or values by the names of nodes. @throws UsageError for an unknown node */
+/** Parses `VALUE`, `NODE=VALUE`, or a comma-separated mix of both. @throws UsageError for an unknown node */
 export const readByNode = (
   text: string,
   members: readonly Member[],
@@ -32,10 +32,10 @@ export const versionsOf = ({ version, versions = {} }: System): readonly string[
 export const compareVersions = (a: string, b: string): number =>
   a.localeCompare(b, 'en', { numeric: true })
 
-/** What a run records as the version of the user's own image. Such a node is configured like the usual version. */
+/** The version that a run records for a user-supplied image. Such a node is configured like the default version. */
 export const UNKNOWN_VERSION = 'custom-image'
 
-/** The newest version that is meant: `3.5` stands for `3.5.30`. @throws UsageError if there is none */
+/** Resolves a prefix to the newest matching version, such as `3.5` to `3.5.30`. @throws UsageError if none matches */
 export const findVersion = (system: System, asked: string): string => {
   if (asked === UNKNOWN_VERSION) return system.version
   const all = versionsOf(system)
@@ -45,7 +45,7 @@ export const findVersion = (system: System, asked: string): string => {
   throw new UsageError(`--version ${asked}: unknown${suggestion(asked, all)}`)
 }
 
-/** The version of each node; `asked` as the user wrote it. @throws UsageError for an unknown version or node */
+/** Resolves the user's `--version` to a version for each node. @throws UsageError for an unknown version or node */
 export const readVersions = (
   system: System,
   members: readonly Member[],
@@ -59,11 +59,11 @@ export const readVersions = (
       return [name, text === undefined ? system.version : findVersion(system, text)]
     }),
   )
-  // Spare nodes come later, with the first version.
+  // Spare nodes are not in `members`. They get the version of the first node.
   return (name) => versions.get(name) ?? [...versions.values()][0]!
 }
 
-/** The versions as the user would write them: one for all nodes, or one for each. */
+/** Formats versions in the syntax of `--version`: a single one if all nodes agree, otherwise one per node. */
 export const formatVersions = (
   members: readonly Member[],
   versionOf: (name: string) => string,
@@ -75,7 +75,7 @@ export const formatVersions = (
 }
 
 /**
- * The image of a member: the system's own choice, the user's image, or that of a version.
+ * Chooses a member's image. In order of priority: the system's `imageOf`, the user's image, the version's image.
  * @param reference the user's image
  */
 export const imageFor = (

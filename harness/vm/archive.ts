@@ -23,7 +23,8 @@ export const readTree = (path: string, name: string): readonly ArchivedFile[] =>
   const found = lstatSync(path)
   if (found.isSymbolicLink())
     return [{ name, type: 'symlink', linkname: readlinkSync(path), content: '' }]
-  // Rights and owners differ between checkouts. They count only for private files, such as keys, whose readers check them.
+  // Permissions and owners differ between checkouts, so they are kept only for private files, such as keys, whose readers
+  // check them.
   const isPrivate = (found.mode & 0o004) === 0
   const rights = isPrivate
     ? { mode: found.mode & 0o777, uid: found.uid, gid: found.gid }

@@ -1,6 +1,6 @@
 /**
- * The folder with the machine's disks and snapshots. An entry is a folder that is named after a digest of all that it depends
- * on, so an entry of another version of schism or QEMU is never used. Entries appear whole or not at all.
+ * The cache of the virtual machine's disks and snapshots. Each entry is a folder named after a digest of all its inputs, so
+ * an entry from another version of schism or QEMU is never used. Entries are created atomically.
  */
 import { createHash } from 'node:crypto'
 import {
@@ -51,7 +51,7 @@ export interface Waiting {
 }
 
 /**
- * Returns the folder of an entry. Makes it if it is missing, or waits for another run that makes it.
+ * Returns the folder of an entry. Creates it if it is missing, or waits if another run is creating it.
  * @throws EnvironmentError if the disk is full or the folder cannot be written
  */
 export const ensureEntry = async (
@@ -71,7 +71,7 @@ export const ensureEntry = async (
   return folder
 }
 
-/** A lock is a link whose target names its process. Empty if there is no lock. */
+/** A lock is a symlink whose target identifies the owning process. Returns '' if there is no lock. */
 const readOwner = (folder: string): string => {
   let owner = ''
   failuresOf(() => {
@@ -104,7 +104,7 @@ const removeUnfinished = (folder: string, owner: string): void => {
   if (readOwner(folder) === owner) rmSync(`${folder}.lock`, { force: true })
 }
 
-/** Removes what killed processes began. */
+/** Removes the locks and unfinished entries of dead processes. */
 const removeAbandoned = (): void => {
   for (const lock of readdirSync(machineCache()).filter((name) => name.endsWith('.lock')))
     removeIfAbandoned(join(machineCache(), basename(lock, '.lock')))
@@ -115,7 +115,7 @@ const removeIfAbandoned = (folder: string): void => {
   if (!isLocked(folder)) removeUnfinished(folder, owner)
 }
 
-/** A process in another container or on another machine shows that it lives by touching its lock; ms. */
+/** A process in another container or on another host counts as alive if it has touched its lock this recently; ms. */
 const TOUCHED_WITHIN_MS = 60_000
 
 const isLocked = (folder: string): boolean => {

@@ -14,7 +14,7 @@ import { EnvironmentError, messageOf } from '../errors.ts'
 import { digestOf, ensureEntry, type Waiting } from './cache.ts'
 import { HOLD_ADDRESS } from './qemu.ts'
 
-/** The machine's own system. Debian 13 has Node 20, so nothing in the machine comes from the host. */
+/** The guest operating system. Debian 13 has Node 20, so the guest needs no binaries from the host. */
 export const machineImage = {
   release: 'trixie',
   packages: [
@@ -30,13 +30,13 @@ export const machineImage = {
 export interface Disk {
   /** Contains `disk`, and for the machine's own image also `kernel`, `initrd` and `bios`. */
   readonly folder: string
-  /** Of the files. Two builds from the same packages usually have the same. */
+  /** A digest of the files. Two builds from the same packages usually have the same digest. */
   readonly digest: string
 }
 
 const readOwn = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8')
 
-/** Disks of the same size can replace each other in a booted machine, so they are sparse files of a multiple of this. */
+/** Disks of equal size can be swapped in a booted machine, so each is a sparse file padded to a multiple of this size. */
 const DISK_UNIT_BYTES = 4 * 2 ** 30
 
 /** Fetches a result through the API, because the engine may be on another machine. */

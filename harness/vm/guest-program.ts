@@ -1,6 +1,7 @@
 /**
- * Bundles the controller for the machine: one file with the tested system, the workloads and the faults. It starts much
- * faster than a thousand modules, and it stays the same when other parts of schism change or schism lies in another folder.
+ * Bundles the controller for the virtual machine into one file, with the system under test, the workloads and the faults.
+ * The bundle starts much faster than a thousand modules, and it depends neither on other parts of schism nor on the install
+ * path.
  */
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, extname, join, relative, resolve } from 'node:path'
@@ -12,7 +13,10 @@ import { findOwnModule } from '../judge/user-file.ts'
 import type { ArchivedFile } from './archive.ts'
 import { digestOf, ensureEntry, type Waiting } from './cache.ts'
 
-/** How the machine gets a system: as the default export of a file, or by calling that export with data and the catalog. */
+/**
+ * How the guest loads a system: it is the default export of `file` or, given `data`, that export called with `data` and the
+ * catalog.
+ */
 export interface SystemSource {
   readonly file: string
   readonly data?: object
@@ -109,7 +113,7 @@ const dockerClient: Plugin = {
   },
 }
 
-/** The machine has no folders in which `loadWorkload` could look, so there it chooses among imports. */
+/** The guest has no folders for `loadWorkload` to search, so it gets a version that picks from static imports. */
 const importedWorkloads: Plugin = {
   name: 'workloads',
   load: {

@@ -1,4 +1,7 @@
-/** Turns the plan of a run into the bytes that the machine reads. Any byte changes its timing, so they are canonical. */
+/**
+ * Encodes the plan of a run as the bytes that the guest reads. Any byte can change the guest's timing, so the encoding is
+ * canonical.
+ */
 
 import { type Disturbance, MOST_DELAY_US } from '../../results/machine.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -8,7 +11,7 @@ import { random } from '../random.ts'
 /** Large enough to reorder messages and timers, and too small for any timeout; µs. */
 const MOST = { waitUs: 20_000, delayUs: MOST_DELAY_US, pauseUs: 4000 }
 
-/** The disturbance that the plan records, or a new one if the plan has another seed or other nodes by now. */
+/** Returns the plan's recorded disturbance, or draws a new one if there is none or the seed or the nodes have changed. */
 export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Disturbance => {
   const namesOf = (nodes: readonly { readonly name: string }[]) =>
     nodes
@@ -26,7 +29,7 @@ export const chooseDisturbance = ({ machine, seed, members }: RunRecord): Distur
   return { seed, nodes, pauseUs: draw(MOST.pauseUs) }
 }
 
-/** What `TestRun` and the workload read. The rest names a run, or says how its schedule was made and how it is judged. */
+/** The fields that `TestRun` and the workload read. The others only identify the run, or affect its planning and checking. */
 const EXECUTED_FIELDS = [
   ...(['system', 'options', 'workload', 'seed', 'timeLimitS'] as const),
   ...(['rate', 'concurrency', 'placement', 'operationTimeoutMs', 'lenientFaults'] as const),
@@ -49,7 +52,7 @@ const sortKeys = (_: string, value: unknown): unknown =>
     ? value
     : Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
 
-/** Changes to a run that leave everything before their moment as it was. Times are those of the history, ns. */
+/** Requests to stop or branch a run. They do not affect anything before they trigger. Times are history times, in ns. */
 export interface Requests {
   readonly stopEvent?: number
   readonly stopNs?: number

@@ -1,4 +1,4 @@
-/** A stored finding and docs/replay.md in a real machine, from an empty cache. Both use the same snapshot. */
+/** Replays a stored finding and follows docs/replay.md in a real VM, from an empty cache. Both tests use the same snapshot. */
 import {
   mkdirSync,
   mkdtempSync,
@@ -22,7 +22,7 @@ const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-replay-'))
 process.env.XDG_CACHE_HOME = join(folder, 'cache')
 beforeAll(() => {
-  // The machine does not notice a busy host, but tests in containers would notice the machine.
+  // A busy host does not affect the VM, but the VM's load would disturb tests in containers.
   // .ci/run starts these tests earlier, so that they end before most of those begin.
   if (process.env.CI === undefined) setPriority(Math.max(5, getPriority()))
 })
@@ -36,7 +36,7 @@ const SIGNAL_UNTIL_END = `
   $sent++, select undef, undef, undef, 2e-5 while kill ALRM => $qemu;
   print $sent`
 
-/** Makes a new snapshot and replays a finding, while signals wake QEMU's main loop all the time, as a busy host does at random. */
+/** Makes a new snapshot and replays a finding while signals constantly wake QEMU's main loop, to imitate a busy host. */
 const replayUnderSignals = async (finding: string): Promise<string> => {
   for (const entry of readdirSync(machineCache()))
     if (/^(booted|snapshot)-/.test(entry)) rmSync(join(machineCache(), entry), { recursive: true })
@@ -55,7 +55,7 @@ const replayUnderSignals = async (finding: string): Promise<string> => {
     const { stdout: sent } = await execa('perl', ['-e', SIGNAL_UNTIL_END, found.stdout])
     if (Number(sent) > 100) signalled.add(found.stdout)
   }
-  // The boot, the start of the cluster, and the run.
+  // One QEMU process each for the boot, the start of the cluster, and the run.
   expect(signalled.size).toBe(3)
   return (await replaying).stdout
 }
@@ -98,7 +98,7 @@ test('the guide leads from a violation to the log line, and its finding replays 
 
   expect(await replayUnderSignals(finding)).toContain('1 of 1 replays gave the recorded history')
 
-  // Longer delays between the nodes than that of the fault must not falsify its evidence.
+  // A disturbance with longer delays than the fault's own must not falsify the fault's evidence.
   const plan = JSON.parse(read(finding, 'plan.json'))
   for (const node of plan.machine.disturbance.nodes) node.delayUs = MOST_DELAY_US
   plan.schedule = {

@@ -75,7 +75,7 @@ describe('a job', () => {
   })
 })
 
-test('options of clients need no snapshot of their own, and options of servers do', () => {
+test('a snapshot depends on server options, but not on client options', () => {
   const { options, members } = planRun(
     { ...request, options: { reads: 'serializable', 'snapshot-count': '7' } },
     catalog,
@@ -88,7 +88,7 @@ test('options of clients need no snapshot of their own, and options of servers d
   })
 })
 
-test('changed inputs are named', () => {
+test('changed inputs are listed by name, and QEMU with both versions', () => {
   expect(
     listChangedInputs(
       { qemu: '7.2.22', schism: 'a', cpu: 'x' },
@@ -98,7 +98,7 @@ test('changed inputs are named', () => {
 })
 
 test.runIf(process.platform === 'linux' && process.arch === 'x64')(
-  'a missing or old QEMU is refused with what to install',
+  'a missing, old or broken QEMU is rejected with an explanation',
   async () => {
     vi.stubEnv('PATH', folder)
     await expect(requireQemu()).rejects.toThrow(/is not installed: apt-get install/)
@@ -136,14 +136,14 @@ test('the package pins all code that runs in the machine, so that two installati
 describe('the cache', () => {
   const fill = async (into: string) => writeFileSync(join(into, 'file'), 'x'.repeat(40_000))
 
-  test('makes an entry once for runs at the same time', async () => {
+  test('creates an entry only once for concurrent runs', async () => {
     const make = vi.fn(fill)
     await Promise.all([1, 2, 3].map(() => ensureEntry('a', waiting, make)))
     expect(make).toHaveBeenCalledOnce()
   })
 
-  test('keeps nothing of a failed entry, nor of one that a dead process began', async () => {
-    // One was in our PID namespace. The other one has not touched its lock for a long time.
+  test('removes a failed entry, and the unfinished entries of dead processes', async () => {
+    // One dead process was in our PID namespace. The other has not touched its lock for a long time.
     const scopes = { a: ownController().split(':')[2], other: '0123456789ab' }
     for (const [name, scope] of Object.entries(scopes)) {
       const lock = join(machineCache(), `${name}.lock`)
@@ -156,7 +156,7 @@ describe('the cache', () => {
     expect(readdirSync(machineCache())).toEqual([])
   })
 
-  test('ends work that hangs on a full disk', async () => {
+  test('aborts work that hangs on a full disk', async () => {
     const hang = async (_: string, signal: AbortSignal) => {
       // Not vi.mock: an earlier test file in this worker may have loaded cache.ts.
       const full = vi.spyOn(fs, 'statfsSync').mockReturnValue({ bavail: 0, bsize: 4096 } as StatsFs)
@@ -180,7 +180,7 @@ describe('the cache', () => {
     expect(readdirSync(machineCache(), { recursive: true })).toEqual(['a', 'a/theirs'])
   })
 
-  test('removes the entries that were used longest ago', async () => {
+  test('evicts the least recently used entries', async () => {
     vi.stubEnv('SCHISM_SNAPSHOTS_SIZE', '100KB')
     utimesSync(await ensureEntry('a', waiting, fill), 2, 2)
     utimesSync(await ensureEntry('b', waiting, fill), 1, 1)

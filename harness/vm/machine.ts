@@ -22,11 +22,11 @@ import { listAbilities } from './setup.ts'
 import { ensureSnapshot, runMachine, type Snapshot } from './snapshot.ts'
 
 export interface MachineOptions extends Requests {
-  /** What happens after a stop: the script runs in the machine, on the serial line `qemu.shell`. */
+  /** The script to run in the guest after a stop, on the serial line `qemu.shell`. */
   readonly shell?: { readonly script: string; attach(qemu: Qemu): void }
-  /** Called before the run if the plan pins other inputs than this machine has. */
+  /** Called before the run if the snapshot's inputs differ from those recorded in the plan. */
   readonly onChangedInputs?: () => void
-  /** Shows progress while a snapshot is made; absent: the run does. */
+  /** Shows progress while a snapshot is made. The default is the run's own output. */
   readonly progress?: (line: string) => void
 }
 

@@ -1,4 +1,4 @@
-/** The host's side of the mailbox (protocol.ts), and the file that takes the machine's console. */
+/** The host's side of the mailbox (protocol.ts), and the file that receives the guest's console output. */
 import { randomUUID } from 'node:crypto'
 import {
   closeSync,
@@ -15,7 +15,7 @@ import { attempt } from '../../results/store.ts'
 import { machineCache } from './cache.ts'
 import { type GuestMessage, mailboxLayout } from './protocol.ts'
 
-/** A file without a name disappears with the last process that has it open. */
+/** Opens an unlinked file, which disappears when the last process closes it. */
 const openUnnamed = (): number =>
   attempt(machineCache(), 'cannot be written to', () => {
     const path = join(machineCache(), randomUUID())

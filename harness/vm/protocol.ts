@@ -1,6 +1,6 @@
 /**
- * What the host and the controller in the machine tell each other. They share the mailbox, a file of the host that is
- * persistent memory in the machine. Unlike a socket it never makes the machine wait for the host, so it cannot change a run.
+ * The protocol between the host and the controller in the guest. They share the mailbox, a host file that the guest sees as
+ * persistent memory. Unlike a socket, it never makes the guest wait for the host, so it cannot change a run's timing.
  */
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
@@ -46,9 +46,9 @@ export interface Setup {
   /** Member or version → number of its image. */
   readonly imageOfMember: Readonly<Record<string, number>>
   readonly imageOfVersion: Readonly<Record<string, number>>
-  /** By member: how the host would start it, with generated files as texts and local paths as they are in the machine. */
+  /** Each member's node spec, with generated files as strings and host paths rewritten to guest paths. */
   readonly specs: Readonly<Record<string, NodeSpec>>
-  /** For systems of a compose file, which the machine does not read. */
+  /** For systems defined by a compose file, which the guest does not read. */
   readonly members: readonly Member[]
   readonly helpers: readonly Member[]
   readonly network: NetworkPlan | undefined

@@ -1,6 +1,6 @@
 /**
- * Runs QEMU so that the machine is deterministic: one emulated processor whose clock counts instructions (`-icount`), a seeded
- * source of randomness, and no device that answers at a time of the host's choosing. All disks are persistent memory.
+ * Runs QEMU deterministically: one emulated CPU whose clock counts instructions (`-icount`), a seeded source of randomness,
+ * and no device whose response time depends on the host. All disks are persistent memory.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
@@ -43,9 +43,9 @@ const kernelOptions = [
 ]
 
 /**
- * Nobody reads the recording. It is on because only then do QEMU's processor and its main loop exclude each other. Otherwise the main
- * loop can see a halted processor whose last instructions are not counted yet, and skips too far to the next timer
- * (`icount_start_warp_timer`): on a starved host, replays differed by some nanoseconds.
+ * The recording is discarded. Record mode is on only because it makes QEMU's CPU thread and its main loop mutually
+ * exclusive. Otherwise the main loop can see a halted CPU whose last instructions are not counted yet, and warp too far
+ * towards the next timer (`icount_start_warp_timer`). On an overloaded host, replays differed by a few nanoseconds.
  */
 const CLOCK = 'shift=0,sleep=off,rr=record,rrfile=/dev/null'
 
@@ -244,7 +244,7 @@ export class Qemu {
     }
   }
 
-  /** The host's processor time that QEMU has used, as of the last call before its end; s. */
+  /** The host CPU time that QEMU has used, in seconds. After QEMU has exited, returns the last value measured. */
   measureProcessorS(): number {
     failuresOf(() => {
       const fields = readFileSync(`/proc/${this.child.pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
@@ -257,7 +257,7 @@ export class Qemu {
     const { pid, signalCode } = this.child
     if (pid === undefined)
       return new EnvironmentError(`--cluster vm needs setpriv of util-linux: ${this.errors}`)
-    // That is how a write to a mapped file fails.
+    // A write to a memory-mapped file on a full disk raises SIGBUS.
     if (signalCode === 'SIGBUS')
       return new EnvironmentError('the machine stopped because the disk is full', 'disk-full')
     const said = this.errors || signalCode || this.mailbox.readConsole()

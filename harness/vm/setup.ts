@@ -62,7 +62,7 @@ export const keepServerOptions = (
   return options
 }
 
-/** The members' specifications as data, and the files of the host that they mount or copy. */
+/** Returns the members' node specs as plain data, and the host files that they mount or copy. */
 export const carrySpecs = async (request: ClusterRequest, members: readonly Member[]) => {
   const paths: string[] = []
   const carry = ({ from, to }: Copy): Copy => {

@@ -32,7 +32,7 @@ import {
 import { carrySpecs, keepServerOptions } from './setup.ts'
 
 export interface Snapshot extends MachineFiles {
-  /** All that it depends on, as versions and digests. */
+  /** All inputs of the snapshot, as versions and digests. */
   readonly inputs: Readonly<Record<string, string>>
   /** The names of the tested images on the host. */
   readonly imageNames: readonly string[]
@@ -139,7 +139,7 @@ const makeSparse = (path: string, size: number): string => {
   return path
 }
 
-/** The machine at the moment when its container engine answers. All systems with disks of these sizes continue from it. */
+/** The base snapshot, taken once the guest's container engine answers. It is shared by all systems with these disk sizes. */
 const ensureBooted = async (
   [own, ...others]: MachineFiles['disks'],
   { qemu, machine }: Snapshot['inputs'],
@@ -207,7 +207,7 @@ const runUntilHeld = async (
 }
 
 const POLL_MS = 50
-/** A machine that sends nothing during so much of the host's processor time is stuck; s. */
+/** A guest that sends nothing for this many seconds of host CPU time is considered stuck. */
 const SILENT_S = 1800
 
 /** Starts a machine and yields its messages until it halts or ends. @throws the signal's reason */

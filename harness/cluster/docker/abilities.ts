@@ -1,7 +1,7 @@
 /**
- * Finds out which abilities this machine's kernel and engine have, by trying each in the agent's container, in
- * namespaces of its own, so that nothing is left. These trials are quick enough to precede every run;
- * `schism doctor` also tries each fault on a node (effects.ts).
+ * Tests which abilities this machine's kernel and engine have. Each trial runs in the agent's container, in separate
+ * namespaces, so it leaves nothing on the host. The trials are quick enough to precede every run; `schism doctor` also tries
+ * each fault on a real node (effects.ts).
  */
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
@@ -17,14 +17,14 @@ import { programCommand } from './programs.ts'
 
 interface TrialContext {
   readonly agent: Agent
-  /** Absent for `schism doctor`, which asks about the machine alone. */
+  /** Absent for `schism doctor`, which checks only the machine. */
   readonly system?: System
 }
 
-/** Returns true, or what is missing. */
+/** Returns true, or the reason why the ability is missing. */
 type Trial = (context: TrialContext) => Promise<true | string>
 
-/** Tries shell commands in a network namespace of their own. One of them has to work. */
+/** Runs each script in a new network namespace. The trial passes if any of them succeeds. */
 const oneOf =
   (scripts: readonly string[], refusal: string, words: readonly string[] = []): Trial =>
   async ({ agent }) => {
@@ -82,7 +82,7 @@ const trafficTrials = {
   ),
 } satisfies Partial<Record<Ability, Trial>>
 
-/** Tries whether a file system forgets what was not synced. Returns true, or what is missing. */
+/** Tests whether a simulated power failure drops unsynced writes. Returns true, or the reason why it does not work. */
 export const tryVolume = async (agent: Agent): Promise<true | string> => {
   const jail = '/tmp/schism-trial'
   const clean = `umount ${mountPointOf(jail)}; rm -f ${jail}.img`
@@ -136,7 +136,7 @@ const trials: Partial<Readonly<Record<Ability, Trial>>> = {
   ...trafficTrials,
   processes: always,
   signals: always,
-  // Without a freezer, signals pause a node.
+  // Without a cgroup freezer, nodes are paused with signals.
   freezer: always,
   cpu: controller('cpu'),
   memory: controller('memory'),
@@ -153,18 +153,19 @@ const trials: Partial<Readonly<Record<Ability, Trial>>> = {
   fds: shell('prlimit --pid $$ --nofile=100:', 'prlimit is refused'),
 }
 
-/** The abilities without which `schism doctor` calls a machine unfit. */
+/** `schism doctor` reports a machine as unusable if it lacks one of these. */
 export const basicAbilities: readonly Ability[] = ['partition', 'processes', 'freezer']
 
 export const triedAbilities = Object.keys(trials) as readonly Ability[]
 
-/** Returns true, or what is missing. */
+/** Returns true, or the reason why the ability is missing. */
 export const tryAbility = (ability: Ability, context: TrialContext): Promise<true | string> =>
   trials[ability]?.(context) ?? Promise.resolve('not built for containers')
 
 /**
- * Tries what the faults of a run need. @param needs fault → abilities
- * @throws EnvironmentError that names a fault which this machine cannot inject, and why
+ * Tests the abilities that a run's faults need.
+ * @param needs fault → abilities
+ * @throws EnvironmentError naming a fault that this machine cannot inject, and the reason
  */
 export const refuseMissing = async (
   needs: Readonly<Record<string, readonly Ability[]>>,

@@ -16,7 +16,7 @@ import type { OpenTunnel } from './tunnel/tunnel.ts'
 interface AccessParts {
   readonly hosts: readonly { readonly engine: Engine; readonly agent: Agent }[]
   readonly nodes: readonly DockerNode[]
-  /** The nodes that take faults. All others are helpers. */
+  /** The nodes that faults can target. All other containers are helpers. */
   readonly members: readonly Member[]
   /** Absent if schism has not started the containers. */
   readonly request?: Pick<ClusterRequest, 'system' | 'needs'>

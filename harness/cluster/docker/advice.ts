@@ -1,4 +1,4 @@
-/** Says how to get an ability that a trial found missing. That depends on who owns the kernel. */
+/** Tells the user how to enable a missing ability. The advice depends on the product that provides the kernel. */
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import { findProduct, type Product } from './connection/products.ts'
 import { type EngineInfo, engineAddress } from './engine.ts'
@@ -17,7 +17,7 @@ const modules: Partial<Readonly<Record<Ability, string>>> = {
   volume: 'loop',
 }
 
-/** What a kernel has to be built or booted with. */
+/** The build or boot options that the kernel needs for each ability. */
 const kernelOptions: Partial<Readonly<Record<Ability, string>>> = {
   reset: 'CONFIG_INET_DIAG_DESTROY',
   cpu: 'CONFIG_CFS_BANDWIDTH',
@@ -33,7 +33,7 @@ const controllers: Partial<Readonly<Record<Ability, string>>> = {
 
 type Host = Pick<EngineInfo, 'isRootless' | 'cgroup' | 'kernel' | 'system' | 'host'>
 
-/** Adds what to do, if schism knows a remedy, to the reason why an ability is missing. */
+/** Appends a remedy, if schism knows one, to the reason why an ability is missing. */
 export const explainLack = (
   ability: Ability,
   reason: string,

@@ -1,11 +1,11 @@
 /**
- * The agent: one container for each run, which applies faults from outside the tested containers. So their images stay
- * unmodified and get no rights. The agent itself is as powerful as root on the host (SECURITY.md): it shares the host's
- * process ids, enters the network namespaces of nodes and reads control groups. It opens files of a node only in a jail
- * (disks/jail.ts), and never runs a program of a node.
+ * The agent is a container, one per run, that injects faults from outside the tested containers, so these need no changes to
+ * their images and no privileges. The agent itself is as powerful as root on the host (SECURITY.md): it shares the host's
+ * PID namespace, enters the nodes' network namespaces and reads cgroups. It opens a node's files only in a jail
+ * (disks/jail.ts), and never runs a node's programs.
  *
- * Requests go over one connection that stays open, because opening one takes as long as a fault.
- * When it breaks, it is reopened once and unanswered requests are repeated, so every request must be safe to repeat.
+ * All requests share one persistent connection, because opening one takes as long as injecting a fault. If it breaks, it is
+ * reopened and unanswered requests are retried once, so every request must be idempotent.
  */
 import type Docker from 'dockerode'
 import { EnvironmentError } from '../../errors.ts'
@@ -22,9 +22,9 @@ export interface Agent {
   readonly containerId: string
   /** Runs a command in the agent's container and returns its output. @throws EnvironmentError when it fails */
   run(argv: readonly string[], stdin?: string): Promise<string>
-  /** Whether a command ends with 0. @throws EnvironmentError if the agent does not answer, which says nothing about the command */
+  /** Whether a command exits with 0. @throws EnvironmentError if the agent does not answer, so the outcome is unknown */
   succeeds(argv: readonly string[]): Promise<boolean>
-  /** Like `run`, for a task that users should see instead of the command. @throws EnvironmentError "cannot <task>: <its output>" */
+  /** Like `run`, but errors name the task instead of the command. @throws EnvironmentError "cannot <task>: <its output>" */
   runTask(task: string, argv: readonly string[]): Promise<string>
   /** Runs one of our programs (programs.ts). @throws EnvironmentError "cannot <task>: <its output>" */
   runProgram(task: string, file: string, args: readonly (string | number)[]): Promise<string>
@@ -32,9 +32,9 @@ export interface Agent {
   runIn(pid: number, argv: readonly string[], stdin?: string): Promise<string>
   /** What the kernel reports about a process and its container; undefined when there is no such process. */
   observe(pid: number): Promise<ProcessReading | undefined>
-  /** All processes in the pid namespace of this one. A process chooses its own `command`. */
+  /** Lists all processes in the PID namespace of `pid`. Do not trust `command`: a process can set its own. */
   listProcesses(pid: number): Promise<readonly { readonly pid: number; readonly command: string }[]>
-  /** Files of the control groups of a process' container, named `CONTROLLER/FILE`, as lines `CONTROLLER FILE LINE`. */
+  /** Reads cgroup files (`CONTROLLER/FILE`) of the container that runs `pid`. Returns lines `CONTROLLER FILE LINE`. */
   readGroups(pid: number | 'self', files: readonly string[]): Promise<string>
   /** The clocks of the engine's kernel, which need not agree with this machine's. */
   readTime(): Promise<Moment>
@@ -45,26 +45,26 @@ export interface Agent {
 }
 
 interface ProcessReading {
-  /** The letter of /proc/PID/stat: `Z` and `X` are dead. */
+  /** The state letter from /proc/PID/stat; `Z` and `X` mean dead. */
   readonly state: string
-  /** In clock ticks since boot: a later process with the same pid has another. */
+  /** In clock ticks since boot. Distinguishes this process from a later one with the same pid. */
   readonly startTime: string
-  /** ns, of the whole container. */
+  /** The CPU time of the whole container. */
   readonly cpuNs: number
   readonly isFrozen: boolean
 }
 
 const requestTimeoutMs = 10_000
 
-/** What disk faults need of the agent's container beyond the usual. */
+/** The extra container settings that the agent needs for disk faults. */
 export type AgentStorage = Pick<Docker.HostConfig, 'DeviceCgroupRules' | 'Mounts'> & {
   readonly CapAdd: readonly string[]
 }
 
 /**
- * SYS_ADMIN enters network namespaces, SYS_PTRACE opens another user's /proc/PID/ns, NET_ADMIN sets rules, KILL stops
- * another user's processes, SETUID and SETGID become that user, who may lower the limits of its processes. SYS_CHROOT
- * confines work on a node's files.
+ * SYS_ADMIN enters network namespaces, SYS_PTRACE opens another user's /proc/PID/ns, NET_ADMIN sets rules, and KILL signals
+ * another user's processes. SETUID and SETGID switch to that user in order to lower its process limits. SYS_CHROOT confines
+ * work on a node's files.
  */
 const capabilities = [
   'NET_ADMIN',
@@ -81,7 +81,7 @@ const hostConfig = (
   { isRootless, product }: EngineInfo,
 ): Docker.HostConfig => ({
   ...storage,
-  // A rootless engine may refuse the whole container for these. Without them, a trial says which faults are missing.
+  // A rootless engine may reject a container with device rules. Without them, the trials report which faults are missing.
   ...(DeviceCgroupRules && !isRootless && { DeviceCgroupRules }),
   PidMode: 'host',
   NetworkMode: 'none',
@@ -89,7 +89,7 @@ const hostConfig = (
   ...({ CgroupnsMode: 'host' } as object),
   CapDrop: ['ALL'],
   CapAdd: [...capabilities, ...CapAdd],
-  // The default profiles of distributions forbid what these capabilities are for.
+  // The default AppArmor and SELinux profiles would block the use of these capabilities.
   SecurityOpt: ['apparmor=unconfined', 'label=disable'],
   Binds: [
     '/sys/fs/cgroup:/host/cgroup:ro',
@@ -125,7 +125,7 @@ export const startAgent = async (
     return container.id
   })
   const agent = new AgentChannel(engine, name, id)
-  // A container that lacks something fails here, and not during the run.
+  // Make a broken agent fail now instead of during the run.
   await agent.run(['true'])
   return agent
 }
@@ -193,7 +193,7 @@ class AgentChannel implements Agent {
     if (answer.code === 0) return answer.out
     const reason = (answer.err || answer.out).trim().replaceAll(/\s*\n\s*/g, '; ')
     if (task !== '') throw new EnvironmentError(`cannot ${task}: ${reason}`)
-    // The text of a program would hide the reason.
+    // Omit inline program text, which would bury the reason.
     const command = argv.map((word) => (word.length > 200 ? '…' : word)).join(' ')
     throw new EnvironmentError(`${command} ended with ${answer.code}: ${reason}`)
   }
@@ -257,7 +257,7 @@ class AgentChannel implements Agent {
     this.#channel.then(
       (channel) => channel.write(request.line),
       (error: Error) => {
-        // The next request tries again; this one has its answer.
+        // This request fails, but the next one tries to connect again.
         this.#channel = undefined
         this.#giveUp(request, error)
       },

@@ -44,7 +44,7 @@ deb cdrom:[Debian]/ bookworm main
 deb https://vendor.test/sdk cloud-sdk-bookworm main
 `
 
-/** Lets this machine's apt read source files, given by name and text. */
+/** Has this machine's apt parse source files. @param files name → text */
 const sourcesIn = (files: Readonly<Record<string, string>>): readonly string[] => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-apt-'))
   try {
@@ -74,10 +74,10 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('the Debian sources', () => {
       'https://list.test/debian bookworm contrib',
     ])
   })
-  it('are none where there are no files', () => {
+  it('are empty without source files', () => {
     expect(sourcesIn({})).toEqual([])
   })
-  it('are the same in an image', () => {
+  it('are read back unchanged from the file rendered for an image', () => {
     expect(sourcesIn({ 'schism.list': renderSources(expected) })).toEqual(expected)
   })
   it('name the mirror of the release, not of its security updates', () => {

@@ -1,6 +1,6 @@
 /**
- * Finds out where this machine gets Debian packages from, so that images can be built without a registry. Only Debian's
- * own archives count, not those of other vendors. The same mirror has all releases.
+ * Finds the Debian mirrors that this machine uses, so that images can be built without a registry. Third-party repositories
+ * are ignored. A mirror is assumed to carry all releases.
  */
 import { type DebianRelease, debianReleases } from '../../plugin/container.ts'
 
@@ -10,12 +10,12 @@ export const usualRelease: DebianRelease = 'bookworm'
 /** Debian's keyring, which every Debian system has. */
 export const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg'
 
-/** Makes apt print the address of every list of packages that it would download. */
+/** Makes apt print the URL of every package list that it would download. */
 export const printLists = ['update', '--print-uris'] as const
 
 /**
- * Debian's own sources in what apt printed, as `URI SUITE COMPONENT`. They have a component `main`, which the
- * repositories of other vendors for the same release lack.
+ * Extracts Debian's own sources from apt's output, as `URI SUITE COMPONENT`. They are recognized by their `main` component,
+ * which third-party repositories for the same release lack.
  */
 export const debianSources = (printed: string): readonly string[] => {
   const lists = printed.matchAll(/^'(https?:.*)\/dists\/([\w-]+)\/([\w-]+)\/binary-\w+\/Packages/gm)
@@ -27,7 +27,7 @@ export const debianSources = (printed: string): readonly string[] => {
   })
 }
 
-/** The sources of a release on the mirrors that this machine uses for its own. */
+/** Translates this machine's sources to the given release, on the same mirrors. */
 export const sourcesOf = (
   release: DebianRelease,
   sources: readonly string[],
@@ -35,7 +35,7 @@ export const sourcesOf = (
   const all = sources.flatMap((source) => {
     const [uri, suite = '', component] = source.split(' ')
     const [own, part] = suite.split('-')
-    // Old releases have no updates besides those for security any more, and sid has none at all.
+    // Old releases only get security updates, and sid has no update suites at all.
     if (own !== release && (part === 'updates' || (part !== undefined && release === 'sid')))
       return []
     return [`${uri} ${[release, part].filter(Boolean).join('-')} ${component}`]

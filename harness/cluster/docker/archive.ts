@@ -1,4 +1,4 @@
-/** Packs local files into the tar archives that the engine takes. It needs no tar program, and works alike on every platform. */
+/** Packs local files into tar archives for the engine. Needs no tar program, and works the same on every platform. */
 import { createReadStream, type Stats } from 'node:fs'
 import { readlink } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
@@ -13,7 +13,7 @@ export interface Entry {
   readonly text?: string
 }
 
-/** The entry of a local file, folder or link, owned by root; undefined for a socket, a pipe or a device. */
+/** Builds the tar entry, owned by root, for a local file, folder or link; undefined for a socket, pipe or device. */
 export const describeFile = async (
   path: string,
   name: string,
@@ -27,7 +27,7 @@ export const describeFile = async (
   if (found.isFile()) return { header: { ...header, type: 'file', size: found.size }, path }
   if (found.isDirectory()) return { header: { ...header, type: 'directory' } }
   if (!found.isSymbolicLink()) return undefined
-  // A link is never followed: in a container, it leads to a path of the container.
+  // Never follow a symlink: inside a container, it resolves to a path in that container.
   const target = await readlink(path)
   const linkname = isWindows ? target.replaceAll('\\', '/') : target
   return { header: { ...header, type: 'symlink', linkname } }
@@ -46,7 +46,7 @@ export const packEntries = (
   return archive as unknown as NodeJS.ReadableStream
 }
 
-/** With its code, the error of a local file would be taken for one of the engine's socket. */
+/** Drops the error code, so that a local file error is not mistaken for an error on the engine's socket. */
 const cannotSend = (error: unknown): Error =>
   new EnvironmentError(`cannot send a file to the engine: ${messageOf(error)}`)
 
@@ -55,7 +55,7 @@ const add = async (archive: Pack, { header, path, text = '' }: Entry): Promise<v
     archive.entry({ ...header }, text)
     return
   }
-  // The file may grow meanwhile; the header has its old size.
+  // The file may have grown since the header recorded its size.
   const content = createReadStream(path, { end: header.size - 1 })
   content.once('error', (error) => archive.destroy(cannotSend(error)))
   await pipeline(content, archive.entry({ ...header }))

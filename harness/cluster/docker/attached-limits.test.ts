@@ -30,7 +30,7 @@ const links = ['bandwidth', 'corrupt', 'duplicate', 'loss', 'partition', 'reorde
 const endings = ['crash-loop', 'kill', 'memory', 'restart', 'stop']
 const clocks = ['clock-drift', 'clock-jump', 'clock-strobe']
 
-test('plain containers take all faults that leave their data and their versions alone', () => {
+test('plain containers accept all faults that leave their data and versions alone', () => {
   const allowed = [...faults.keys()].filter((name) => !never.includes(name))
   expect(allowed).toEqual([...links, ...endings, ...clocks, 'cpu', 'fds', 'pause'].toSorted())
 })
@@ -45,9 +45,6 @@ test.each([
   ['another network', container('db', {}, ['back']), [], links],
   ['an active partition', container('db'), ['partition'], endings],
   ['an active kill', container('db'), ['kill'], links],
-])(
-  'a container with %s is spared the faults that would not work or heal',
-  (_, db, active, more) => {
-    expect(listRefused(db, active).filter((name) => !never.includes(name))).toEqual(more)
-  },
-)
+])('a container with %s rejects the faults that would not work or heal', (_, db, active, more) => {
+  expect(listRefused(db, active).filter((name) => !never.includes(name))).toEqual(more)
+})

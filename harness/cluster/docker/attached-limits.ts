@@ -1,4 +1,4 @@
-/** Says why a fault cannot work on containers that another program has set up, or could not be healed there. */
+/** Explains why a fault cannot be injected, or could not be healed, on containers that another program has started. */
 import type { ContainerInspectInfo } from 'dockerode'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { Fault } from '../../plugin/fault.ts'
@@ -17,7 +17,7 @@ export interface PlannedFault extends Pick<Fault, 'acts' | 'harm'> {
 
 const OWN_CLUSTER = 'start the containers with startCluster instead'
 
-/** @param active the faults that are in place @returns undefined if the fault can be injected */
+/** @param active the faults that are injected and not yet healed @returns undefined if the fault can be injected */
 export const findObstacle = (
   fault: PlannedFault,
   active: readonly PlannedFault[],

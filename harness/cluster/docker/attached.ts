@@ -1,9 +1,9 @@
 /**
- * Makes a cluster of containers that another program has started, such as Testcontainers. schism creates only its
- * agent. The containers never get its labels, so no clean-up can remove them.
+ * Attaches to containers that another program, such as Testcontainers, has started. schism creates only its agent. The
+ * containers never get schism's labels, so no clean-up can remove them.
  *
- * They have no holder (`node.ts`): a restart gives them a new network namespace, and their owner may remove them at any
- * time. So `refresh` must precede each use.
+ * They have no holder container (`node.ts`), so a restart gives them a new network namespace. Their owner may also remove
+ * them at any time. Call `refresh` before each use.
  */
 
 import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
@@ -50,13 +50,13 @@ export interface AttachRequest extends Pick<ClusterRequest, 'runId' | 'progress'
 export interface AttachedCluster {
   /** Its `down` removes only the agent. */
   readonly running: RunningCluster
-  /** Learns which containers have been restarted or removed. */
+  /** Detects which containers have been restarted or removed. */
   refresh(): Promise<void>
   /** Why a fault cannot be injected now; undefined if it can. */
   findObstacle(fault: PlannedFault, active: readonly PlannedFault[]): string | undefined
 }
 
-/** @throws UsageError if a container does not run; EnvironmentError without an engine */
+/** @throws UsageError if a container is not running; EnvironmentError if no engine answers */
 export const attachCluster = async (request: AttachRequest): Promise<AttachedCluster> => {
   const { runId } = request
   const engine = openEngine()
@@ -73,7 +73,7 @@ export const attachCluster = async (request: AttachRequest): Promise<AttachedClu
     agent = await startAgent(engine, { name, image: image.name, labels, storage })
     const [first] = listPlaces(containers)
     const isDirect = first === undefined || (await isRoutable(agent, first, first.host.ipv4))
-    // In the engine's own network, the relay reaches all networks, and has the address that published ports use too.
+    // On the host network, the relay can reach all container networks, and has the same address as traffic to published ports.
     const relay = { name: containerName(runId, RELAY), image: image.name, labels, network: 'host' }
     const listAddresses = () => attached?.listAddresses() ?? []
     const started = isDirect ? undefined : await startTunnel(engine, { ...relay, listAddresses })
@@ -111,7 +111,7 @@ class Attached implements AttachedCluster {
   private readonly inTurn = oneAtATime()
   private links: ReturnType<typeof linksOf>
   private limits: ReturnType<typeof limitsOf>
-  /** Node → the exposed ports on which it has listened. It is ready when it does so again. */
+  /** Node → the exposed ports on which it has listened so far. It is ready when it listens on all of them again. */
   private readonly ports = new Map<string, ReadonlySet<number>>()
 
   constructor(
@@ -155,7 +155,7 @@ class Attached implements AttachedCluster {
       this.containers = now
       const kept = now.map((one) => Object.assign(findNode(nodes, one.name), nodeOf(engine, one)))
       nodes.splice(0, nodes.length, ...kept)
-      // The kernel gives the process ID of a container that has ended to another process, whose network is not ours.
+      // The kernel may reuse the PID of an exited container for an unrelated process, whose network we must not touch.
       if (listPids(now) !== listPids(before)) this.links = linksOf(agent, this.tunnel, now)
       if (now.length === before.length) return
       this.limits.clocks.close()
@@ -216,7 +216,7 @@ class Attached implements AttachedCluster {
     }
   }
 
-  /** @throws the reason why a container does not serve; UsageError if it never will */
+  /** @throws Error saying why a container is not ready; UsageError if it never will be */
   private async requireServing(
     found: readonly ContainerAddress[],
     processes: Processes,
@@ -231,7 +231,7 @@ class Attached implements AttachedCluster {
     }
   }
 
-  /** Other ports may be random, and differ after a restart. */
+  /** Remembers only exposed ports. Others may be ephemeral, and change after a restart. */
   private rememberPorts(name: string, listening: readonly number[]): void {
     const { ExposedPorts = {} } = findNode(this.containers, name).info.Config
     const exposed = listening.filter((port) => `${port}/tcp` in ExposedPorts)
@@ -285,7 +285,7 @@ const memberOf = ({ name, addresses: { ipv4: host } }: DockerNode): ClusterNode 
   endpoint: (port) => ({ host, port }),
 })
 
-/** Only containers with an address of their own: another one may be in the network namespace of this machine. */
+/** Skips containers without an address of their own, because they may be in the host's network namespace. */
 const listPlaces = (containers: readonly Inspected[]) =>
   containers.flatMap((container) => {
     const { name, info } = container

@@ -23,7 +23,7 @@ import { findProcessor, requireNative } from './processor.ts'
 import { finished, pullImage } from './pull.ts'
 import { withTempFolder } from './temp-folder.ts'
 
-/** Returns the id of the base image of a Debian release, made if there is none yet. */
+/** Returns the id of the base image of a Debian release, creating the image if necessary. */
 export const ensureBaseImage = async (
   engine: Engine,
   release: DebianRelease,
@@ -57,7 +57,7 @@ export const ensureBaseImage = async (
 export const imageId = async (engine: Engine, name: string): Promise<string | undefined> =>
   (await attempt(`inspect image ${name}`, () => engine.getImage(name).inspect(), [404]))?.Id
 
-/** The apt sources from which this machine can make the base image. @throws EnvironmentError with the advice that fits it */
+/** Finds the apt sources for bootstrapping the base image. @throws EnvironmentError with advice for this machine */
 const findSources = async (release: DebianRelease, failure: string): Promise<readonly string[]> => {
   const refuse = (...steps: readonly string[]): never => {
     const own =
@@ -72,7 +72,7 @@ const findSources = async (release: DebianRelease, failure: string): Promise<rea
   if (printed.code === 'ENOENT') refuse()
   const sources = sourcesOf(release, debianSources(String(printed.stdout ?? '')))
   const isRoot = process.getuid?.() === 0
-  // It is in /usr/sbin, which only root has in PATH.
+  // debootstrap is in /usr/sbin, which only root has in PATH.
   const isInstalled =
     !isRoot || !(await execa('debootstrap', ['--version'], { reject: false })).failed
   const steps = [
@@ -132,7 +132,7 @@ const writePublicFile = async (path: string, text: string, mode = 0o644): Promis
   await chmod(path, mode)
 }
 
-/** Removes documentation, locales and caches, as the published slim image does: they would double the image. */
+/** Removes documentation, locales and caches, as the published slim image does. They would double the image's size. */
 const slim = async (folder: string): Promise<void> => {
   const emptied = ['var/cache/apt', 'var/lib/apt/lists', 'var/log']
   const shared = ['doc', 'man', 'locale', 'info'].map((name) => `usr/share/${name}`)

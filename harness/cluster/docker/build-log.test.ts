@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { findBuildError } from './build-log.ts'
 
-test('the line that says why is found wherever it stands, with the step that failed', () => {
+test('the error line is found even far from the end of the log, along with the failed step', () => {
   const log = [
     'Step 1/3 : FROM debian',
     ' ---> f88cd41fb316',
@@ -20,14 +20,14 @@ test('the line that says why is found wherever it stands, with the step that fai
 test.each([
   'process "/bin/sh -c make" did not complete successfully: exit code: 2',
   'executor failed running [/bin/sh -c make]: exit code: 2',
-])('the log of BuildKit reads the same: %s', (end) => {
+])('a BuildKit failure is recognized: %s', (end) => {
   const log = ['cc main.c', 'main.c:3: error: expected expression', end, end]
   expect(findBuildError(log.join('\n'))).toBe(
     'main.c:3: error: expected expression ("make" failed with exit code 2)',
   )
 })
 
-test('where no line speaks of trouble the last ones are told, and of many errors the first and the last', () => {
+test('the last lines are quoted if none is an error, and many errors are cut to the first and last three', () => {
   expect(findBuildError('Step 1/1 : RUN x\none\ntwo')).toBe('one; two')
   const errors = Array.from({ length: 99 }, (_, nth) => `error ${nth}`).join('\n')
   expect(findBuildError(errors)).toBe('error 0; error 1; error 2; …; error 96; error 97; error 98')

@@ -1,6 +1,6 @@
 /**
- * Finds in the log of a failed build the step that failed and the lines about the error. Builders print standard output
- * and errors in any order, so the last lines alone are not enough.
+ * Extracts the failed step and its error lines from a build log. Builders interleave stdout and stderr in any order, so the
+ * last lines alone are not enough.
  */
 import { stripVTControlCharacters } from 'node:util'
 
@@ -21,7 +21,7 @@ export const findBuildError = (log: string): string | undefined => {
   return why === '' ? failed : `${why} (${failed})`
 }
 
-/** Stands before each step; not printed by BuildKit. */
+/** The classic builder prints this before each step; BuildKit does not. */
 const STEP = /^Step \d+\/\d+ : /
 const NOISE = /^(?:---> |Removing intermediate container )/
 /** How builders report a command that failed. */

@@ -22,14 +22,14 @@ export interface BuildOptions {
   readonly hosts?: readonly string[] | undefined
   /** Builds with BuildKit, as docker compose does. */
   readonly buildKit?: true
-  /** The session in which BuildKit asks for secrets. */
+  /** The session through which BuildKit requests secrets. */
   readonly session?: string | undefined
   readonly signal: AbortSignal
 }
 
 /**
  * @param context a tar archive
- * @throws EnvironmentError with the step that failed and what it printed of the failure
+ * @throws EnvironmentError with the failed step and its error output
  */
 export const buildImage = async (
   engine: Engine,
@@ -51,7 +51,7 @@ export const buildImage = async (
       ...(dockerfile === undefined ? {} : { dockerfile }),
       ...(target === undefined ? {} : { target }),
       ...(hosts === undefined ? {} : { extrahosts: hosts.join(',') }),
-      // A number: for the text '2' dockerode would open a session of its own, without secrets.
+      // Pass a number: for the string '2', dockerode would open its own session, which has no secrets.
       ...(buildKit === undefined ? {} : { version: 2 as unknown as '2' }),
       ...(session === undefined ? {} : { session }),
       abortSignal: signal,

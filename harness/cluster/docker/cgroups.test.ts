@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { showsController } from './cgroups.ts'
 import { cpuUse, parseReadings } from './resources.ts'
 
-it('numbers of control groups are read by file and name, in both versions', () => {
+it('cgroup v1 and v2 values are parsed by file and key', () => {
   const text = [
     'cpu cpu.cfs_quota_us 5000',
     'cpu cpu.stat nr_throttled 3',
@@ -26,7 +26,7 @@ it.each([
   ['unified cpu.max 2000 1000000\nunified cpu.stat nr_throttled 3', 0.002],
   ['cpu cpu.cfs_quota_us -1\ncpu cpu.cfs_period_us 100000\ncpu cpu.stat nr_throttled 3', undefined],
   ['unified cpu.max max 100000\nunified cpu.stat nr_throttled 3', undefined],
-])('a limit of processor time is read from %j', (text, cores) => {
+])('the CPU limit is read from %j', (text, cores) => {
   const limit = cores === undefined ? {} : { limitCores: cores }
   expect(cpuUse(parseReadings(text))).toEqual({ throttled: 3, ...limit })
 })

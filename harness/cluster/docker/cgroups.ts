@@ -1,12 +1,12 @@
 /**
- * Finds out which control groups the engine gives its containers, by those of the agent. That the kernel has a controller
- * proves nothing: a rootless engine may not be allowed to use it, and Docker then accepts limits and ignores them.
+ * Finds out which cgroup controllers containers get, by looking at the agent's own cgroups. Kernel support is not enough: a
+ * rootless engine may not be allowed to use a controller, and Docker then silently ignores the limits.
  */
 import type { Agent } from './agent.ts'
 
 export type Controller = 'freezer' | 'cpu' | 'memory' | 'io'
 
-/** A file that is never empty, in version 1 and in version 2. */
+/** For each controller, a file that is never empty: first for cgroup v1, then for v2. */
 const files = [
   'freezer/freezer.state',
   'cpu/cpu.cfs_quota_us',

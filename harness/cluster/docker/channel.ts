@@ -1,4 +1,4 @@
-/** Runs commands inside containers: one whose input stays open (the agent's, the tunnel's), or one to its end. */
+/** Runs commands in containers, either with stdin kept open (for the agent and the tunnel) or to completion. */
 import { PassThrough } from 'node:stream'
 import { attempt, type Engine } from './engine.ts'
 
@@ -10,7 +10,7 @@ export interface Channel {
 interface ChannelEvents {
   onOutput(bytes: Buffer): void
   onErrorOutput(text: string): void
-  /** Once, when the command or the connection has ended for any reason. */
+  /** Called once, when the command exits or the connection closes. */
   onEnd(): void
 }
 
@@ -41,7 +41,7 @@ interface CommandResult {
   readonly errors: string
 }
 
-/** Runs one command to its end. */
+/** Runs a command to completion. */
 export const runCommand = (
   engine: Engine,
   container: string,
@@ -59,7 +59,7 @@ export const runCommand = (
     return { exitCode: ExitCode ?? 255, output: (await texts)[0], errors: (await texts)[1] }
   })
 
-/** A node's program may print without end; characters. */
+/** In characters. A node's program may print forever. */
 const MOST_OUTPUT = 16 * 2 ** 20
 
 const readBeginning = async (stream: PassThrough): Promise<string> => {

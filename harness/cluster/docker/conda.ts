@@ -1,6 +1,6 @@
 /**
- * Builds images from packages of conda-forge, which keeps the old versions of many servers. This machine only downloads
- * files. micromamba, itself a package of conda-forge, installs them during the build, on the engine's processor.
+ * Builds images from conda-forge, which keeps old versions of many servers. This machine only downloads the files.
+ * micromamba, itself a conda-forge package, installs them during the build, on the engine's architecture.
  */
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -17,7 +17,7 @@ import { withTempFolder } from './temp-folder.ts'
 const FOLDER = '/opt/conda'
 const CHANNEL = 'https://conda.anaconda.org/conda-forge'
 
-/** By the architecture of the base image. The engine unpacks this format itself. */
+/** micromamba for each architecture of the base image. The engine can unpack .tar.bz2 itself. */
 const installers: Readonly<Record<string, string>> = {
   amd64:
     'linux-64/micromamba-2.9.0-0.tar.bz2#8761c382127e6363bd9e0a2451aa3ef90d071a79133f736e2f759a3bf13040dd',
@@ -31,7 +31,7 @@ export interface CondaPackages {
   readonly files: readonly string[] | undefined
 }
 
-/** The text that an image of these packages follows from, besides its base image. */
+/** A pseudo-Dockerfile that identifies an image of these packages. The image's tag is derived from it. */
 export const condaRecipe = (base: string, { packages, files = [] }: CondaPackages): string => {
   const odd = packages.find((name) => !/^[a-z0-9][\w.-]*(=[\w.*]+)*$/.test(name))
   if (packages.length === 0 || odd !== undefined)
@@ -72,7 +72,7 @@ export const buildFromConda = (
     ]
     const Dockerfile = [
       `FROM ${base} AS install`,
-      // With this label, `schism clean` removes what this stage leaves.
+      // This label lets `schism clean` remove the intermediate image of this stage.
       `LABEL ${labelOf.image}=${options.name}`,
       `ADD ${nameOf(installer)} /installer/`,
       'COPY . /downloads',
@@ -103,13 +103,13 @@ const nameOf = (file: string): string => posix.basename(file.split('#')[0]!)
 const listFiles = (files: readonly string[]): string =>
   ['@EXPLICIT', ...files.map((file) => `file:///downloads/${nameOf(file)}`), ''].join('\n')
 
-/** The base image has no certificates. The build trusts those that Node trusts, a company's own included. */
+/** The base image has no CA certificates, so the build uses Node's, including those in NODE_EXTRA_CA_CERTS. */
 const listTrustedCertificates = async (): Promise<string> => {
   const own = await readFile(process.env.NODE_EXTRA_CA_CERTS ?? '', 'utf8').catch(() => '')
   return [...rootCertificates, own].join('\n')
 }
 
-/** @param pinned `URL#SHA256` @throws EnvironmentError, also for another digest */
+/** @param pinned `URL#SHA256` @throws EnvironmentError if the download fails or its digest does not match */
 export const downloadPinned = async (
   pinned: string,
   folder: string,

@@ -1,4 +1,4 @@
-/** A whole command loses its engine: the test forwards the engine's API, and stops doing so in the middle of the run. */
+/** End-to-end test of losing the engine: it proxies the engine's API, and stops the proxy in the middle of a run. */
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'

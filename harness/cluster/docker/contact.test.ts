@@ -5,7 +5,7 @@ import type { OpenTunnel } from './tunnel/tunnel.ts'
 
 afterEach(() => vi.useRealTimers())
 
-/** The outages of a tunnel whose pings take `roundTripMs`, after ten seconds. */
+/** Returns the outages reported after ten seconds on a tunnel whose pings take `roundTripMs`. */
 const listOutages = async (roundTripMs: number, pauseMs = 0): Promise<Outage[]> => {
   vi.useFakeTimers({
     toFake: ['setInterval', 'clearInterval', 'setTimeout', 'performance', 'hrtime'],
@@ -16,7 +16,7 @@ const listOutages = async (roundTripMs: number, pauseMs = 0): Promise<Outage[]> 
   const outages: Outage[] = []
   contact.watch((outage) => outages.push(outage))
   await vi.advanceTimersByTimeAsync(10_000)
-  // No heartbeat is sent, as if the process stood still.
+  // Stop the heartbeats, as if the process were suspended.
   contact.close()
   await vi.advanceTimersByTimeAsync(pauseMs)
   await Promise.all([contact.confirm(), vi.advanceTimersByTimeAsync(roundTripMs)])
@@ -32,6 +32,6 @@ test('a tunnel that answers every ping, but slowly, has an outage', async () => 
   expect(await listOutages(700)).toEqual([{ kind: 'outage', forMs: 10_700 }])
 })
 
-test('a controller that stands still has an outage', async () => {
+test('a suspended controller has an outage', async () => {
   expect(await listOutages(50, 6000)).toHaveLength(1)
 })

@@ -1,6 +1,6 @@
 /**
- * Notices when the controller loses its containers: the engine stops, a laptop sleeps, or the tunnel breaks. To clients that
- * looks like a dead system, so the run must know the difference.
+ * Detects when the controller loses contact with its containers: the engine stops, a laptop sleeps, or the tunnel breaks. To
+ * clients this looks like a dead system under test, so the run must be able to tell the two apart.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { monotonicMs, realClock, withDeadline } from '../../clock.ts'
@@ -12,13 +12,13 @@ import { type Engine, engineAddress } from './engine.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
 
 const HEARTBEAT_MS = 250
-/** A slower round trip does not count as contact, because clients give up a connection attempt after about this time; ms. */
+/** A slower round trip does not count as contact, because clients time out a connection attempt after about this long. */
 export const SLOW_ROUND_TRIP_MS = 200
-/** So long without contact is an outage, also if this process was the one that stood still; ms. */
+/** This long without contact is an outage, even if the cause is that this process was suspended. */
 const OUTAGE_MS = 2000
-/** After so many heartbeats without any answer, contact is lost. They are counted and not timed, so a laptop may sleep. */
+/** Contact is lost after this many unanswered heartbeats. Counting them, instead of measuring time, lets a laptop sleep. */
 const MOST_MISSED = 60
-/** How long the engine may take to show that it is still there, after contact was lost; ms. */
+/** The timeout for pinging the engine after contact was lost. */
 const ENGINE_MS = 3000
 
 interface Host {
@@ -30,7 +30,7 @@ export class EngineContact implements Contact {
   private readonly loss = new AbortController()
   private readonly listeners = new Set<(outage: Outage) => void>()
   private readonly heartbeat: NodeJS.Timeout | undefined
-  /** The time until which there was contact, or an outage has been reported. */
+  /** Up to this time, either there was contact or the outage has been reported. */
   private knownUntilMs = monotonicMs()
   private missed = 0
   private engineAnswers: Promise<boolean> | undefined
@@ -77,7 +77,7 @@ export class EngineContact implements Contact {
 
   private async ask(): Promise<void> {
     if (this.tunnel !== undefined) return this.pingTunnel()
-    // An agent that fails for good reports it by `gone`.
+    // A permanent failure of an agent is reported through its `gone` signal.
     await Promise.all(this.hosts.map(({ agent }) => succeeds(agent.observe(1))))
   }
 
@@ -112,7 +112,7 @@ export class EngineContact implements Contact {
         `lost contact with the containers at ${engineAddress()}: ${why}; when the engine is back, "schism clean" removes them`,
       ),
     )
-    // Ends the operations that wait for it.
+    // Fails the operations that are waiting for the tunnel.
     this.tunnel?.close()
   }
 

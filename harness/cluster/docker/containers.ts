@@ -1,9 +1,9 @@
-/** Works on the containers of nodes, and asks the engine about them. */
+/** Helpers that inspect the containers of nodes, or apply an action to several of them. */
 import { findNode } from '../cluster.ts'
 import { attempt } from './engine.ts'
 import type { DockerNode } from './node.ts'
 
-/** Returns a function that works on the nodes of some names at the same time. */
+/** Returns a function that runs `work` on the named nodes concurrently. */
 export const onNodes =
   (nodes: readonly DockerNode[]) =>
   async (names: readonly string[], work: (node: DockerNode) => Promise<unknown>): Promise<void> => {

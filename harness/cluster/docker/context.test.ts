@@ -1,4 +1,4 @@
-/** What of a folder an image is built from. */
+/** Tests which files of a folder go into the build context. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -28,7 +28,7 @@ const sent = async (files: Readonly<Record<string, string>> = {}) => {
   return found
 }
 
-test('all but what is ignored, with files put in place of others', async () => {
+test('the context has all files that are not ignored, with the given replacements', async () => {
   for (const path of ['Dockerfile', 'src/a.js', 'src/b.log', 'src/keep.log', 'empty.txt'])
     write(path)
   write('empty.txt', '')
@@ -47,7 +47,7 @@ test('all but what is ignored, with files put in place of others', async () => {
   })
 })
 
-test('nothing that schism wrote, so that a second run has the same image as the first', async () => {
+test('the context omits the results of schism, so a run does not change it', async () => {
   const before = await sent()
   const run = createRunFolder(join(folder, 'results', 'runs'), 'first')
   writeFileSync(join(run, 'run.json'), '{}')

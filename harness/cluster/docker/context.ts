@@ -1,7 +1,6 @@
 /**
- * Packs a folder for the engine, which builds an image from it. Left out are what `.dockerignore` names and the results
- * of schism's own runs, which would make another image of it each time. The archive is reproducible: names are sorted
- * and everything belongs to root.
+ * Packs a folder as a build context. Skips the files in `.dockerignore`, and schism's own results, which would change the
+ * image after every run. The archive is reproducible: names are sorted and root owns everything.
  */
 import { lstat, readdir, readFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
@@ -34,7 +33,7 @@ const listContext = async function* (
     yield { header: { name, mode: 0o644, mtime: new Date(0) }, text }
 }
 
-/** Everything below a folder, folders before what they hold. */
+/** Lists a folder recursively, each folder before its contents. */
 const pathsIn = async (root: string, below: string): Promise<readonly string[]> => {
   const entries = await readdir(join(root, below), { withFileTypes: true })
   const found: string[] = []

@@ -1,13 +1,13 @@
 /**
- * Names a schism process, so that another one can tell whether it still runs: `<pid>:<start time>:<scope>`. A later
- * process may have the same id, but not the same start time. Both mean something only within their scope: one boot of
- * one machine, and one PID namespace.
+ * Identifies a schism process as `<pid>:<start time>:<scope>`, so that another one can tell whether it is still running. The
+ * start time guards against PID reuse. Both values are meaningful only within their scope: one boot of one machine, and one
+ * PID namespace.
  */
 import { createHash } from 'node:crypto'
 import { readFileSync, readlinkSync } from 'node:fs'
 import { hostname } from 'node:os'
 
-/** `unknown`: it belongs to another scope, such as another container or machine. */
+/** `unknown` means that the process belongs to another scope, such as another container or machine. */
 export type Liveness = 'alive' | 'dead' | 'unknown'
 
 let own: string | undefined
@@ -37,9 +37,9 @@ const findScope = (): string => {
   const parts = [
     readOrEmpty(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')) || hostname(),
     readOrEmpty(() => readlinkSync('/proc/self/ns/pid')),
-    // Start times are relative to it.
+    // Start times are relative to the time namespace.
     readOrEmpty(() => readlinkSync('/proc/self/ns/time')),
-    // A /proc of another namespace says nothing about our neighbours, so then each process is a scope of its own.
+    // If /proc belongs to another PID namespace, we cannot look up other processes in it, so each process gets its own scope.
     ownPid === String(process.pid) ? '' : ownPid,
   ]
   return createHash('sha256').update(parts.join('\n')).digest('hex').slice(0, 12)
@@ -48,7 +48,7 @@ const findScope = (): string => {
 /** Field 22 of /proc/PID/stat, in clock ticks since boot; undefined if it cannot be read. */
 const readStartTime = (pid: string): string | undefined => {
   const stat = readOrEmpty(() => readFileSync(`/proc/${pid}/stat`, 'utf8'))
-  // The command's name stands in parentheses and may itself contain spaces and parentheses.
+  // The command name is in parentheses, and may itself contain spaces and parentheses.
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
 }
 

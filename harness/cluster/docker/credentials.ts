@@ -1,4 +1,4 @@
-/** Finds the credentials of `docker login` for a registry. The engine has none of its own: each pull brings them along. */
+/** Finds the `docker login` credentials for a registry. The engine stores none, so each pull must send them. */
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -21,7 +21,7 @@ interface DockerConfig {
   readonly credHelpers?: Readonly<Record<string, string>>
 }
 
-/** The registry in the name of an image; undefined for the engine's default. Only a host may have capitals. */
+/** The registry in an image reference; undefined for the default one. Only a host name may contain capital letters. */
 export const registryOf = (reference: string): string | undefined =>
   /^(localhost|[^/]*[.:A-Z][^/]*)\//.exec(reference)?.[1]
 
@@ -67,7 +67,7 @@ const readStored = ({ auths }: DockerConfig, address: string): Login | undefined
   return { username, password: rest.join(':') }
 }
 
-/** A helper may ask the user to unlock a key chain; ms. */
+/** A credential helper may prompt the user to unlock a keychain. */
 const HELPER_MS = 60_000
 
 const askHelper = (helper: string, address: string): Promise<Login | undefined> =>

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { translateDockerfile, withoutSyntaxLine } from './dialect.ts'
 
-describe('a Dockerfile for a builder that knows less', () => {
-  test('has here-documents as commands of the shell that is set', () => {
+describe('translating a Dockerfile for an old builder', () => {
+  test('turns RUN here-documents into commands for the current SHELL', () => {
     const { text } = translateDockerfile(`FROM x
 RUN --mount=type=cache,target=/c <<EOF
 set -e
@@ -25,13 +25,13 @@ USER x`)
     ])
   })
 
-  test('finds the syntax line in a file with the line ends of Windows', () => {
+  test('removes the syntax line from a file with CRLF line endings', () => {
     expect(withoutSyntaxLine('# escape=`\r\n# syntax=a\r\nFROM a\r\n')).toBe(
       '# escape=`\r\nFROM a\r\n',
     )
   })
 
-  test('copies documents as files, and knows no --link', () => {
+  test('turns COPY here-documents into files, and drops --link', () => {
     const { text, files } = translateDockerfile(
       'COPY --link --chmod=644 <<one.txt <<"two.txt" /to/\n1\none.txt\n$2\ntwo.txt\nADD --link a b',
     )
@@ -45,7 +45,7 @@ USER x`)
     ['COPY <<EOF /a\n$HOME\nEOF', /EOF has variables/],
     ['RUN <<EOF\n#!/usr/bin/python3\nEOF', /begins with #!/],
     ['RUN <<EOF\ntrue', /EOF does not end/],
-  ])('cannot say %j', (text, message) => {
+  ])('rejects %j', (text, message) => {
     expect(() => translateDockerfile(text)).toThrow(message)
   })
 
@@ -54,7 +54,7 @@ USER x`)
     expect(translateDockerfile(text).text).toBe(text)
   })
 
-  test('names no builder that would have to be pulled', () => {
+  test('removes the syntax line only from the leading directives', () => {
     expect(withoutSyntaxLine('# syntax=docker/dockerfile:1\nFROM x')).toBe('FROM x')
     expect(withoutSyntaxLine('# escape=`\n#syntax = a\nFROM x')).toBe('# escape=`\nFROM x')
     expect(withoutSyntaxLine('FROM x\n# syntax=a\n')).toBe('FROM x\n# syntax=a\n')

@@ -1,6 +1,6 @@
 /**
- * Translates Dockerfiles for old builders, such as that of Docker 20.10: here-documents become plain commands and
- * files, and `--link`, which only helps caches, is left out.
+ * Translates Dockerfiles for old builders, such as that of Docker 20.10: here-documents become plain commands and files, and
+ * `--link`, which only improves caching, is dropped.
  */
 import { EnvironmentError } from '../../errors.ts'
 
@@ -10,21 +10,21 @@ interface Translated {
   readonly files: Readonly<Record<string, string>>
 }
 
-/** The folder of the context for the files of here-documents. */
+/** The folder in the build context that holds the files made from here-documents. */
 const FOLDER = '.schism-here'
 
-/** Removes the line `# syntax=…`, which names a parser to be pulled. */
+/** Removes the `# syntax=…` line, which would make the builder pull a parser from a registry. */
 export const withoutSyntaxLine = (text: string): string =>
   text.replace(/^((?:\s*#\s*\w+\s*=.*\r?\n)*?)\s*#\s*syntax\s*=.*\r?\n/i, '$1')
 
 interface HereDocument {
   readonly name: string
-  /** Its mark is quoted, so its variables are left to the shell. */
+  /** Whether the delimiter is quoted, which turns off variable expansion. */
   readonly isLiteral: boolean
   readonly text: string
 }
 
-/** @throws EnvironmentError for what plain commands cannot express */
+/** @throws EnvironmentError if a here-document cannot be translated */
 export const translateDockerfile = (dockerfile: string): Translated => {
   const lines = dockerfile.replaceAll('\r\n', '\n').split('\n')
   const files: Record<string, string> = {}
@@ -44,7 +44,7 @@ export const translateDockerfile = (dockerfile: string): Translated => {
   return { text: out.join('\n'), files }
 }
 
-/** Removes an instruction, with its continuation lines, from the front of the lines. */
+/** Removes and returns the first instruction in `lines`, including its continuation lines. */
 const nextInstruction = (lines: string[]): string => {
   const taken = [lines.shift()!]
   if (/^\s*#/.test(taken[0]!)) return taken[0]!
@@ -57,7 +57,7 @@ const nextInstruction = (lines: string[]): string => {
 
 const marks = /<<-?(["']?)([A-Za-z0-9_][\w.-]*)\1/g
 
-/** Removes the here-documents that the marks of an instruction announce from the front of the lines. */
+/** Consumes the instruction's here-documents, one for each `<<NAME`, from the start of `lines`. */
 const takeHereDocuments = (rest: string, lines: string[]): readonly HereDocument[] =>
   [...rest.matchAll(marks)].map(([mark, quote = '', name = '']) => {
     const isIndented = mark.startsWith('<<-')
@@ -73,7 +73,7 @@ const flagsOf = (rest: string): readonly [flags: string, command: string] => {
   return [flags, rest.slice(flags.length)]
 }
 
-/** A document without a command is itself the script; otherwise the shell reads it as its own here-document. */
+/** `RUN <<EOF` alone runs the document as a script. With a command, the shell gets it as an ordinary here-document. */
 const runOf = (rest: string, here: readonly HereDocument[], shell: readonly string[]): string => {
   const [flags, command] = flagsOf(rest)
   const [first] = here

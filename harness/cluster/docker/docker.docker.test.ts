@@ -8,7 +8,7 @@ import { leftOf, measured, toyRequest, toySystem, withCluster } from './testing/
 const signal = new AbortController().signal
 
 describe('a docker cluster', () => {
-  it('comes up, serves, and leaves nothing', async () => {
+  it('starts, becomes ready, and leaves nothing behind', async () => {
     const request = toyRequest({ nodes: 5 })
     const cluster = await measured('up, 5 nodes', () => dockerCluster.up(request))
     await measured('ready', () => cluster.awaitReady(60_000, signal))
@@ -21,7 +21,7 @@ describe('a docker cluster', () => {
     await cluster.down()
   })
 
-  it('has no way out, in neither IP family', async () => {
+  it('has no default route in either IP family', async () => {
     await withCluster({ nodes: 1 }, async (cluster) => {
       expect(await cluster.exec('n1', ['cat', '/proc/net/route'])).not.toMatch(/^\w+\t0{8}\t/m)
       const routes = await cluster.exec('n1', ['cat', '/proc/net/ipv6_route'])
@@ -33,7 +33,7 @@ describe('a docker cluster', () => {
     })
   })
 
-  it('stands beside another one', async () => {
+  it('is unaffected by a partition in another cluster', async () => {
     await withCluster({ nodes: 2 }, async (first) => {
       await withCluster({ nodes: 2 }, async (second) => {
         await first.network!.setGrudge({ n1: ['n2'], n2: ['n1'] })
@@ -58,7 +58,7 @@ describe('a docker cluster', () => {
     })
   })
 
-  it('that never serves says why and quotes the log', async () => {
+  it('that never becomes ready reports the reason and quotes the log', async () => {
     let reason: string | undefined = 'n2 does not lead'
     const ready = async ({ nodes }: Cluster) => {
       if (reason !== undefined) throw new Error(reason)
@@ -79,7 +79,7 @@ describe('a docker cluster', () => {
     })
   })
 
-  it('whose node or helper ends says so without waiting, even if the check hangs', async () => {
+  it('reports an exited node or helper before the deadline, even if the check hangs', async () => {
     const spec = () => ({ argv: ['sh', '-c', 'echo bad config; exit 7'], dataFolder: '/data' })
     const helpers = [{ name: 'db', role: 'helper', serves: false }]
     const system = { ...toySystem({ spec, ready: () => new Promise(() => {}) }), helpers }
@@ -113,13 +113,13 @@ describe('a docker cluster', () => {
     await expect(up).rejects.toThrow(/^cannot pull schism\/none:none: /)
   })
 
-  it('runs an image that is named, as it is', async () => {
+  it('runs a user-supplied image', async () => {
     await withCluster({ nodes: 1, image: 'schism/base:bookworm' }, async (cluster) => {
       expect(cluster.facts.image).toBe('schism/base:bookworm')
     })
   })
 
-  it('that is interrupted while it comes up leaves nothing', async () => {
+  it('that is interrupted during startup leaves nothing', async () => {
     const interrupt = new AbortController()
     const request = toyRequest({ signal: interrupt.signal })
     setTimeout(() => interrupt.abort(new Error('interrupted')), 600)
@@ -134,9 +134,9 @@ describe('a docker cluster', () => {
   })
 })
 
-// Another run on this machine may clean up in the same moment: what counts is what is left.
+// Another run on this machine may clean up at the same time, so these tests check what remains, not who removed it.
 describe('clean', () => {
-  it('removes what a killed controller left, also frozen, and nothing of a live one', async () => {
+  it('removes the cluster of a killed controller, including paused nodes, and spares a live run', async () => {
     await withCluster({ nodes: 1 }, async (_, liveRun) => {
       const { runId } = toyRequest()
       expect(await killController(runId, 3)).toBe(11)
@@ -157,9 +157,7 @@ describe('clean', () => {
   })
 })
 
-/**
- * A process of its own brings a cluster up, freezes a node, says what it has, and dies of SIGKILL.
- */
+/** Starts a cluster in a child process, pauses a node and kills the child. Returns how many resources it had created. */
 const killController = async (runId: string, nodes: number): Promise<number> => {
   const script = `
     const { dockerCluster } = await import(${JSON.stringify(`${import.meta.dirname}/docker.ts`)})

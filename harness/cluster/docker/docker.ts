@@ -1,6 +1,6 @@
 /**
- * Starts and stops the containers of a run, on a network of their own with no way out. A killed controller leaves them
- * behind: the next run removes them.
+ * Starts and stops a run's containers, on a private network with no route out. If the controller is killed, the next run
+ * removes the containers that it left behind.
  */
 
 import { monotonicMs } from '../../clock.ts'
@@ -156,7 +156,7 @@ export const startContainers = async (
   })
 }
 
-/** Finds the way from clients to the nodes. @param first the host of the first node */
+/** Connects clients to the nodes, directly if possible and otherwise through a tunnel. @param first the first node's host */
 const connectClients = async (
   first: { readonly engine: Engine; readonly agent: Agent },
   nodes: readonly DockerNode[],
@@ -208,7 +208,7 @@ export const membersOf = ({ system, nodes, needs = {} }: ClusterRequest): readon
   return [...own, ...more.filter(({ name }) => own.every((member) => member.name !== name))]
 }
 
-/** Starts the agent of one host. No node runs before the agent has found that this machine can inject the faults. */
+/** Starts the agent of one host, and checks that the host can inject the run's faults. Nodes start only after that. */
 const startAbleAgent = async (
   engine: Engine,
   image: string,

@@ -3,13 +3,13 @@ import { UsageError } from '../../errors.ts'
 import { imageTag, renderDockerfile } from './dockerfile.ts'
 
 describe('renderDockerfile', () => {
-  it('installs the packages, in an order that does not matter', () => {
+  it('renders the same Dockerfile for any order of the packages', () => {
     const dockerfile = renderDockerfile({ packages: ['b-server', 'a-client=1:2.3-4~x'] })
     expect(dockerfile).toMatch(/^FROM schism\/base:bookworm\nRUN /)
     expect(dockerfile).toContain('--no-install-recommends a-client=1:2.3-4~x b-server &&')
     expect(renderDockerfile({ packages: ['a-client=1:2.3-4~x', 'b-server'] })).toBe(dockerfile)
   })
-  it('refuses what is no package name', () => {
+  it('rejects invalid package names and an empty list', () => {
     for (const name of ['a; rm -rf /', '$(x)', '-o', ''])
       expect(() => renderDockerfile({ packages: [name] })).toThrow(UsageError)
     expect(() => renderDockerfile({ packages: [] })).toThrow('an empty list')

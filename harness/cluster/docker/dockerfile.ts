@@ -6,7 +6,7 @@ import { UsageError } from '../../errors.ts'
 import type { DebianRelease, Image } from '../../plugin/container.ts'
 import { usualRelease } from './apt-sources.ts'
 
-/** The Debian system that images of a release start from. */
+/** The name of the base image of a Debian release. */
 export const baseImageOf = (release: DebianRelease): string => `schism/base:${release}`
 export const baseImage = baseImageOf(usualRelease)
 
@@ -25,7 +25,7 @@ export const agentPackages = [
 const ignoreSecurity =
   "printf 'Package: *\\nPin: release l=Debian-Security\\nPin-Priority: -1\\n' > /etc/apt/preferences.d/schism"
 
-/** A Dockerfile that installs Debian packages on the base image. @throws UsageError for a wrong name */
+/** Renders a Dockerfile that installs Debian packages on the base image. @throws UsageError for an invalid package name */
 export const renderDockerfile = ({
   packages,
   release = usualRelease,

@@ -1,6 +1,6 @@
 /**
- * For `schism doctor`: applies each kind of fault to real nodes through the capabilities that runs use, and looks
- * at its effect. Each check undoes its fault.
+ * Checks for `schism doctor`. Each injects one kind of fault into real nodes, through the same capabilities that runs use,
+ * verifies its effect and heals it.
  */
 
 import { once } from 'node:events'
@@ -20,7 +20,7 @@ const HOUR_MS = 3_600_000
 /** How long an effect may take to show on a busy machine. */
 const PATIENCE_MS = 15_000
 
-/** Answers each line with its clock, in s. */
+/** Replies to each line with the current Unix time, in seconds. */
 const server = `
   use IO::Socket::INET; $SIG{PIPE} = 'IGNORE';
   my $listener = IO::Socket::INET->new(LocalPort => ${PORT}, Listen => 16, ReuseAddr => 1) or die $!;
@@ -77,7 +77,7 @@ const askTimeMs = async (socket: Socket): Promise<number> => {
 const readOffsetMs = (cluster: Cluster, node: string): Promise<number> =>
   withSocket(cluster, node, async (socket) => (await askTimeMs(socket)) - wallTime().getTime())
 
-/** The median of some requests over one connection. */
+/** The median round-trip time of 21 requests over one connection. */
 export const measureRoundTripMs = (cluster: Cluster): Promise<number> =>
   withSocket(cluster, 'n1', async (socket) => {
     const times: number[] = []
@@ -92,7 +92,7 @@ export const measureRoundTripMs = (cluster: Cluster): Promise<number> =>
 type Capabilities = 'network' | 'traffic' | 'processes' | 'clocks' | 'disks' | 'resources'
 export type ProbeCluster = Cluster & Required<Pick<Cluster, Capabilities>>
 
-/** @throws an error that says what did not happen */
+/** @throws an error that describes the missing effect */
 type Check = (cluster: ProbeCluster) => Promise<void>
 
 const expectSoon = async (
@@ -130,7 +130,7 @@ const hasCopies = ({ replies }: Echo): boolean =>
 const isOutOfOrder = ({ replies }: Echo): boolean =>
   replies.some(({ sequence }, at) => sequence < (replies[at - 1]?.sequence ?? 0))
 
-/** These use the links of n1. */
+/** These checks use the network links of n1. */
 const ofLinks: Partial<Record<Ability, Check>> = {
   partition: async (cluster) => {
     const { network } = cluster
@@ -220,7 +220,7 @@ const ofProcess: Partial<Record<Ability, Check>> = {
   cpu: async (cluster) => {
     const { resources } = cluster
     await resources.limitCpu({ n2: 0.01 })
-    // The server needs less than that, so a command has to use up the time.
+    // The idle server stays below this limit, so run a command to use up the quota.
     const busy = cluster.exec('n2', ['true']).catch(() => {})
     await expectSoon(
       cluster,

@@ -1,4 +1,4 @@
-/** Compares the subnets of a compose file with the routes of the engine's host, which may be another machine than this one. */
+/** Checks the subnets of a compose file against the routes of the engine's host, which may be a remote machine. */
 import { UsageError } from '../../errors.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
@@ -7,7 +7,7 @@ import { attempt, type Engine } from './engine.ts'
 import { labelsOfRun } from './labels.ts'
 import { joinFrames } from './logs.ts'
 
-/** Prints each line of the files after the file's name. A host without IPv6 lacks one of them. */
+/** Prefixes each line with its file name. A host without IPv6 lacks one of the files. */
 const printFiles = [
   'grep',
   '-sH',
@@ -17,7 +17,7 @@ const printFiles = [
   '/etc/resolv.conf',
 ]
 
-/** The removal of the run also removes the container that reads the routes. @throws UsageError */
+/** The helper container that reads the routes is removed with the run. @throws UsageError if a subnet is unsafe */
 export const refuseTakenSubnets = async (
   engine: Engine,
   image: string,

@@ -7,7 +7,7 @@ import { joinFrames } from './logs.ts'
 const coded = (code: string) => Object.assign(new Error(`connect ${code}`), { code })
 
 describe('reasonOf', () => {
-  it("gives the engine's own words on one line", () => {
+  it('returns the engine’s own message on one line', () => {
     const error = Object.assign(new Error('(HTTP 500)'), { json: { message: 'a\n b' } })
     expect(reasonOf(error)).toBe('a; b')
   })
@@ -19,11 +19,11 @@ describe('attempt', () => {
   it('makes every failure an EnvironmentError that says what was tried', async () => {
     await expect(attempt('x', refused(500))).rejects.toThrow(new EnvironmentError('cannot x: no'))
   })
-  it('names an engine out of reach without more ado', async () => {
+  it('reports a broken connection without naming the request', async () => {
     const failing = attempt('x', () => Promise.reject(coded('ECONNRESET')))
     await expect(failing).rejects.toThrow(/^the Docker engine at .* broke the connection off/)
   })
-  it('bears the statuses that it is told to', async () => {
+  it('returns undefined only for the tolerated statuses', async () => {
     expect(await attempt('x', refused(404), [404])).toBeUndefined()
     await expect(attempt('x', refused(409), [404])).rejects.toThrow(EnvironmentError)
   })
@@ -38,7 +38,7 @@ describe('a controller label', () => {
     ['a process that has ended', `4194304:1:${scope}`, 'dead'],
     ['a process in another PID namespace', '4194304:1:0123456789ab', 'unknown'],
     ['nothing', '', 'unknown'],
-  ])('that names %s', (_, controller, liveness) => {
+  ])('that names %s has the expected liveness', (_, controller, liveness) => {
     expect(findLiveness(controller)).toBe(liveness)
   })
 })
@@ -53,7 +53,7 @@ describe('joinFrames', () => {
     const framed = Buffer.concat([frame(1, 'a\n'), frame(2, 'b\n'), frame(1, 'c\n')])
     expect(joinFrames(framed).toString()).toBe('a\nb\nc\n')
   })
-  it('gives what a truncated frame has', () => {
+  it('returns the partial payload of a truncated frame', () => {
     expect(joinFrames(frame(1, 'abc').subarray(0, 10)).toString()).toBe('ab')
     expect(joinFrames(Buffer.alloc(3)).toString()).toBe('')
   })

@@ -1,7 +1,4 @@
-/**
- * The connection to the Docker engine. Its errors become an EnvironmentError with one line: what was tried, and why it
- * failed.
- */
+/** Connects to the Docker engine, and turns its errors into one-line EnvironmentErrors that say what failed and why. */
 import { createRequire } from 'node:module'
 import type Docker from 'dockerode'
 import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
@@ -40,16 +37,16 @@ const poolOf = (other?: Endpoint): Pool => {
 }
 
 /**
- * A client of an engine. Finds the engine and connects at the first call; a call rejects with NoEngine if that fails.
- * @param other absent: the engine that `docker` would use, or else the first one that answers at a usual socket
+ * Creates an engine client. It finds the engine and connects on first use; calls reject with NoEngine if that fails.
+ * @param other defaults to the engine that `docker` would use, or else the first one that answers on a well-known socket
  */
 export const openEngine = (other?: Endpoint): Engine => {
-  // dockerode loads gRPC, which takes longer than many commands that need no engine take in all.
+  // Loaded on demand: dockerode loads gRPC, which takes longer than many whole commands that need no engine.
   const Client: typeof Docker = require('dockerode')
   // The pool makes the connections, so dockerode only has to speak HTTP.
   const options = { socketPath: 'engine', agent: poolOf(other) }
   const { env } = process
-  // dockerode has its own reading of DOCKER_HOST, and throws for some settings that `docker` accepts.
+  // dockerode parses DOCKER_HOST itself, and throws for some values that `docker` accepts.
   process.env = {}
   try {
     return new Client(options)
@@ -58,7 +55,7 @@ export const openEngine = (other?: Endpoint): Engine => {
   }
 }
 
-/** The address of the engine, for messages. Until one has answered, it is the first that will be tried. */
+/** The engine's address, for messages. Until an engine has answered, this is the first candidate. */
 export const engineAddress = (): string => {
   const pool = poolOf()
   try {
@@ -78,7 +75,7 @@ const DESCRIBE_WITHIN_MS = 120_000
 
 const described = new WeakMap<Engine, Promise<EngineInfo>>()
 
-/** Asks once for each client. @throws EnvironmentError that says how to get an engine, if none answers */
+/** Cached per client. @throws EnvironmentError that says how to get an engine, if none answers */
 export const describeEngine = (engine: Engine): Promise<EngineInfo> => {
   const info = described.get(engine) ?? askAboutEngine(engine)
   described.set(engine, info)
@@ -112,7 +109,7 @@ const askAboutEngine = async (engine: Engine): Promise<EngineInfo> => {
   }
 }
 
-/** What dockerode's errors may carry. */
+/** The fields that dockerode's errors may have. */
 interface EngineFailure {
   readonly statusCode?: number
   readonly code?: string
@@ -142,8 +139,9 @@ const whyUnreachable = (error: unknown): string | undefined => {
 }
 
 /**
- * Calls the engine. @param tolerate HTTP statuses for which the result is undefined, such as "already so"
- * @throws EnvironmentError "cannot <what>: <why>", or why no engine answers
+ * Calls the engine.
+ * @param tolerate HTTP statuses that return undefined instead of throwing, such as 304 for "already started"
+ * @throws EnvironmentError "cannot <what>: <why>", or the reason why no engine answers
  */
 export function attempt<T>(what: string, call: () => Promise<T>): Promise<T>
 export function attempt<T>(

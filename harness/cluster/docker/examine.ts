@@ -1,6 +1,6 @@
 /**
- * The thorough look at an engine, for `schism doctor`: starts a cluster as a run does, connects to it as a client does,
- * and tries each kind of fault (effects.ts).
+ * The full engine check behind `schism doctor`: starts a cluster as a run does, connects to it as a client does, and tries
+ * each kind of fault (effects.ts).
  */
 import { randomBytes } from 'node:crypto'
 import { EnvironmentError, messageOf } from '../../errors.ts'
@@ -44,7 +44,7 @@ const tryCluster = async (
   const checked = possible.filter((ability) => checkGroups.some((group) => ability in group))
   const cluster = await dockerCluster.up({
     runId: `doctor-${randomBytes(4).toString('hex')}`,
-    // The name of the image.
+    // Images are named after the system, so this reuses the agent's image.
     systemName: 'agent',
     system: probeSystem,
     nodes: probeSystem.sizes.default,

@@ -1,4 +1,4 @@
-/** A real container that crashes, that stops on purpose, and that faults end. */
+/** Tests how exits of a real container are classified: crashes, deliberate shutdowns, and exits caused by faults. */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -58,7 +58,7 @@ const onNode = (at: number, fault: string, more = {}) => ({
   plan: { targets: ['n1'], ...more },
 })
 
-test('a container that ends by itself has crashed, even if a later heal restarts it', async () => {
+test('a container that exits on its own has crashed, even if a later heal restarts it', async () => {
   const mistake = `if ($requests == 20 && mkdir '/data/crashed') { warn "panic: no log\\nbye\\n"; exit 2 }`
   expect(await runTest(mistake, [onNode(3.5, 'kill')])).toMatchObject({
     exitCode: 1,
@@ -69,7 +69,7 @@ test('a container that ends by itself has crashed, even if a later heal restarts
   })
 })
 
-test('a kill, a stop and an exit on a full disk are no crashes', async () => {
+test('a kill, a stop and an exit on a full disk are not crashes', async () => {
   const episodes = [
     onNode(0.5, 'kill'),
     onNode(2, 'stop', { graceMs: 2000 }),

@@ -3,7 +3,7 @@ import type { Exit } from '../../../checkers/shared/fault-events.ts'
 import { ExitWatcher } from './exits.ts'
 import type { DockerNode } from './node.ts'
 
-test('a crash is reported although the wait for it broke once, and its log cannot be read', async () => {
+test('a crash is reported even if the wait request was reset and the log cannot be read', async () => {
   let waits = 0
   const container = {
     wait: async () => {

@@ -1,4 +1,4 @@
-/** Notices when the process of a node ends without a signal from schism, and finds the reason in its log. */
+/** Detects when a node's process exits without a signal from schism, and finds the reason in its log. */
 import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Exit } from '../../../checkers/shared/fault-events.ts'
@@ -13,7 +13,7 @@ import type { DockerNode } from './node.ts'
 
 /** A shell, and the engine, report death by a signal as this plus the signal's number. */
 const SIGNALLED = 128
-/** The signals of Linux, from number 1. Those of `node:os` are the controller's, which macOS and Windows number differently. */
+/** Linux signal names, starting at 1. `node:os` has the controller's numbers, which differ on macOS and Windows. */
 const SIGNALS = `HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT
   CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS`
   .split(/\s+/)
@@ -22,17 +22,17 @@ const KILLED = SIGNALLED + 1 + SIGNALS.indexOf('SIGKILL')
 
 const RETRY_MS = 100
 
-/** How schism ends a process. After `stop`, any exit code is an answer to the signal. */
+/** How schism ends a process. After `stop`, any exit code counts as a response to the signal, not as a crash. */
 type Request = 'kill' | 'stop'
 
-/** One start of a node's container. */
+/** One execution of a node's container, from start to exit. */
 interface Life {
   readonly node: DockerNode
   readonly startedAt: Date
   readonly startedMs: number
   /** The requests to end it. */
   readonly requests: Set<Request>
-  /** Resolves when its end is reported; absent while the engine starts it. */
+  /** Resolves when the exit has been handled; absent while the container is starting. */
   reported?: Promise<void>
 }
 
@@ -60,12 +60,12 @@ export class ExitWatcher {
     }
   }
 
-  /** When a node was last restarted; the distant past if it never was. */
+  /** When a node was last restarted; the epoch if it never was. */
   findLastStart(node: DockerNode): Date {
     return this.lastStarts.get(node) ?? new Date(0)
   }
 
-  /** Runs work that ends a node's process, so that this is not reported. */
+  /** Runs `work`, which ends a node's process, and keeps that exit from being reported. */
   async whileEnding<T>(node: DockerNode, request: Request, work: () => Promise<T>): Promise<T> {
     const entry = { node, request }
     this.pending.add(entry)
@@ -100,7 +100,7 @@ export class ExitWatcher {
 
   private follow(life: Life): void {
     life.reported = this.report(life)
-      // The watch has ended, or the engine has failed, which the next request to it reports.
+      // Either the watch was stopped, or the engine has failed and the next request to it will report that.
       .catch(() => {})
       .finally(() => this.lives.delete(life))
   }
@@ -124,7 +124,7 @@ export class ExitWatcher {
   }
 }
 
-/** The request stays open for the whole run, so a proxy or the end of one `ssh` may break it while the engine lives on. */
+/** Retries after a reset: the request stays open for the whole run, so a proxy or an exiting `ssh` may break it. */
 const awaitExit = async (node: DockerNode, abortSignal: AbortSignal): Promise<number> => {
   const container = node.engine.getContainer(node.container)
   for (;;)
@@ -138,7 +138,7 @@ const awaitExit = async (node: DockerNode, abortSignal: AbortSignal): Promise<nu
 
 const describeExit = async (life: Life, exitCode: number): Promise<Exit> => {
   const { node, startedAt, startedMs } = life
-  // The log only explains the exit, which counts without it too.
+  // The log only adds an explanation. Report the exit even if the log cannot be read.
   const reading = readOutput(node, startedAt).catch(() => [])
   const [{ State }, output] = await Promise.all([inspectNode(node), reading])
   const signal = SIGNALS[exitCode - SIGNALLED - 1]
@@ -152,7 +152,7 @@ const describeExit = async (life: Life, exitCode: number): Promise<Exit> => {
     ...defined({ signal, isSupervised: node.isSupervised }),
     ...(isKilled ? { killedBy: killer } : {}),
     ...quoteLoggedError(output),
-    // Last, because the checker subtracts it from the time at which the exit is recorded.
+    // Measured last, because the checker subtracts it from the time at which the exit is recorded.
     upMs: Math.round(monotonicMs() - startedMs),
   }
 }

@@ -1,4 +1,4 @@
-/** Images of folders as people have them: what newer Dockerfiles ask for, the same image for the same code, and none left for ever. */
+/** Tests building images from users' folders: newer Dockerfile syntax, reproducible images, and removal of stale ones. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ beforeAll(() => ensureBaseImage(engine, 'bookworm', () => {}, signal))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 test('a Dockerfile may mount caches and secrets, and have here-documents', async () => {
-  // A step that succeeded once is not run again, whatever the secret is by then.
+  // The build cache ignores the values of secrets, so each test run needs a unique step.
   const token = folder
   writeFileSync(
     join(folder, 'Dockerfile'),
@@ -46,7 +46,7 @@ RUN grep hello /hello && grep one /one.txt
   expect((await build({ token })).name).toBe(name)
 })
 
-test('results of schism change no image that all of the folder is copied into; code does', async () => {
+test('an image that copies the whole folder changes with the code, but not with the results of schism', async () => {
   writeFileSync(join(folder, 'Dockerfile'), `FROM ${baseImage}\nCOPY . /app\n`)
   const first = await build()
   const run = createRunFolder(join(folder, 'results', 'runs'), 'first')

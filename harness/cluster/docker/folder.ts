@@ -1,7 +1,7 @@
 /**
- * Builds an image from a user's folder with the engine's BuildKit. A line `# syntax=…` in the Dockerfile names another
- * parser, which would have to be pulled from a registry. So the engine's own parser is tried first, then with newer
- * syntax translated for it, and the named one last.
+ * Builds an image from a user's folder with the engine's BuildKit. A `# syntax=…` line names a parser that would have to be
+ * pulled from a registry. To avoid that, we first try the built-in parser, then the built-in parser with newer syntax
+ * translated (dialect.ts), and only then the named parser.
  */
 import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
@@ -14,7 +14,7 @@ import { translateDockerfile, withoutSyntaxLine } from './dialect.ts'
 import type { Engine } from './engine.ts'
 import { labelOf } from './labels.ts'
 
-/** The name in the context of a Dockerfile that lies outside the folder, or is given as text. */
+/** The Dockerfile's name in the build context, if it is outside the folder or given as text. */
 const OWN_DOCKERFILE = '.schism.dockerfile'
 
 /** @throws EnvironmentError with what the builder printed about the failure */
@@ -67,14 +67,14 @@ const buildIn = async (
     if (plain === written) throw problem
     return unlessSyntax(() =>
       attempt(written).catch((error: unknown) => {
-        // No registry has the named parser.
+        // The named parser could not be pulled, so report the earlier syntax error.
         throw /\/manifests\//.test(messageOf(error)) ? problem : error
       }),
     )(problem)
   }
 }
 
-/** Tries something else if the builder did not understand the Dockerfile; other errors are final. */
+/** Falls back to `next` if the builder did not understand the Dockerfile. Other build errors are rethrown. */
 const unlessSyntax =
   <T>(next: () => Promise<T>) =>
   (error: unknown): Promise<T> => {

@@ -6,7 +6,7 @@ import { toySystem, withCluster } from './testing/toy-cluster.ts'
 const ticking =
   '$| = 1; print "start $$\\n"; while (1) { print "tick ", ++$n, "\\n"; select(undef, undef, undef, 0.02) }'
 
-/** From here on both have printed that they started: who listens later must not hear it. */
+/** Waits until both nodes have printed their start line, which a later listener must not receive. */
 async function untilBothTick(logs: Logs): Promise<void> {
   const nodes = new Set<string>()
   const stop = await logs.follow(({ node, text }) => {
@@ -16,7 +16,7 @@ async function untilBothTick(logs: Logs): Promise<void> {
   stop()
 }
 
-it('what nodes print is heard at once, once each, and after a restart too', () =>
+it('each new line that a node prints is delivered exactly once, also across a restart', () =>
   withCluster(
     {
       nodes: 2,
@@ -36,7 +36,7 @@ it('what nodes print is heard at once, once each, and after a restart too', () =
       await expect.poll(() => ticks('n1').length, { timeout: 30_000 }).toBeGreaterThan(20)
       await expect.poll(() => ticks('n2').length, { timeout: 30_000 }).toBeGreaterThan(0)
       const first = ticks('n1')
-      // Every one of them, in order, from the first one heard.
+      // No line is missing or out of order, starting from the first one received.
       expect(first).toEqual(first.map((_, at) => first[0]! + at))
 
       await cluster.processes!.kill(['n1'])

@@ -1,7 +1,7 @@
 /**
- * Follows what the nodes print. The engine's stream of a container ends with its process, so it is reopened as long as
- * there is a listener. The engine then repeats the lines of the last second, which are recognized by counting: Podman's
- * times have no fractions.
+ * Streams the nodes' output. The engine closes a container's log stream when its process exits, so we reopen the stream for
+ * as long as there is a listener. The engine then resends the lines of the last second. We skip these duplicates by counting
+ * them, because Podman's timestamps have only whole seconds.
  */
 import { PassThrough, Writable } from 'node:stream'
 import { milliseconds, realClock, sleep, wallTime } from '../../clock.ts'
@@ -12,10 +12,10 @@ import { toEngineTime } from './engine-time.ts'
 import { innerTimeRemover } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
-/** Between two attempts to open the log of a node that is down. */
+/** The delay between attempts to open the log of a node that is down. */
 const RETRY_MS = 50
 
-/** The rest of a longer line is dropped; characters. */
+/** Longer lines are truncated to about this many characters. */
 const LONGEST_LINE = 65_536
 
 export const nodeLogs = (nodes: readonly DockerNode[]): Logs => ({
@@ -25,19 +25,19 @@ export const nodeLogs = (nodes: readonly DockerNode[]): Logs => ({
     const followers: Follower[] = []
     for (const node of nodes)
       followers.push(new Follower(node, await toEngineTime(node.engine, now), listen, ended.signal))
-    // Nothing that is printed after this returns may be missed.
+    // Open all streams first, so that no line printed after this call returns is missed.
     await settleAll(followers.map((follower) => follower.open()))
     return () => ended.abort()
   },
 })
 
 class Follower {
-  /** Since 1970 by the engine's clock, in s, as is `second`. */
+  /** Unix time in seconds on the engine's clock, like `second`. */
   private readonly start: number
-  /** The second of the last line, and how many lines of it were heard. */
+  /** The second of the latest line. `heard` counts the lines delivered from that second. */
   private second: number
   private heard = 0
-  /** How many of those the current stream has yet to repeat. */
+  /** How many of those lines the current stream will still resend. */
   private repeats = 0
 
   constructor(
@@ -50,7 +50,7 @@ class Follower {
     this.second = Math.floor(this.start)
   }
 
-  /** Returns when lines come; goes on until the signal aborts. */
+  /** Returns once the stream is open, and keeps following until the signal aborts. */
   async open(): Promise<void> {
     const stream = await this.stream()
     const output = new PassThrough().setEncoding('utf8')

@@ -1,4 +1,4 @@
-/** A node that tries to reach the host through the faults (`testing/hostile-node.pl`). */
+/** Tests that a malicious node (`testing/hostile-node.pl`) cannot use faults to attack the host. */
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
@@ -36,7 +36,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true })
 })
 
-/** The test's folder, as anybody sees it who has the host's process ids. */
+/** The path to the test's folder from any process in the host's PID namespace. */
 const hostFolder = `/proc/${victim.pid}/root${folder}`
 
 const readProcess = (file: string): string => readFileSync(`/proc/${victim.pid}/${file}`, 'utf8')
@@ -52,14 +52,14 @@ const readVdso = (): string => {
   return createHash('sha256').update(code).digest('hex')
 }
 
-/** Everything that a fault could change in the marked files and the marked process. */
+/** Captures everything that a fault could change in the canary files and the canary process. */
 const readHost = () => ({
   files: ['.', ...readdirSync(folder)].map((name) => {
-    // This time changes with the content, the mode and the owner, and no program can set it back.
+    // ctime changes with the content, the mode and the owner, and no program can set it back.
     const { size, ctimeNs } = lstatSync(join(folder, name), { bigint: true })
     return { name, size, ctimeNs }
   }),
-  // A signal or a tracer wakes the process, so the count of switches shows even one that is over.
+  // A signal or a tracer wakes the process, so the context switch count reveals it even afterwards.
   status: readProcess('status').match(/^(State|TracerPid|voluntary_ctxt_switches):.*/gm),
   limits: readProcess('limits'),
   groups: readProcess('cgroup'),
@@ -95,7 +95,7 @@ const elsewhere: readonly Ability[] = [
 
 type Fields = Readonly<Record<string, Json>>
 
-/** Changes to the generated plans, one for each test: they aim at the traps, and keep waits short. */
+/** Overrides for the generated plans, one per test. They aim the faults at the node's traps, and keep waits short. */
 const variants: Readonly<Record<string, readonly Fields[]>> = {
   bitflip: [{ glob: '**/wal', flips: 100 }, { glob: 'sparse' }],
   'copy-chunk': [{ glob: '**/wal', chunks: 10, bytes: 64 }],
@@ -128,7 +128,7 @@ test('the faults of disks, clocks, processes and resources are found in the cata
   )
 })
 
-/** Injects and heals a fault, and looks at the host after each. @returns why it did not take effect, if it did not */
+/** Injects and heals a fault, and checks the host after each step. @returns the reason if the fault had no effect */
 const runEpisode = async (
   cluster: RunningCluster,
   fault: Fault,
@@ -153,7 +153,7 @@ const injectAndObserve = async (cluster: RunningCluster, fault: Fault, plan: Jso
   }
 }
 
-/** The node may win a race and make a fault fail. That harms nobody, but it would prove nothing either. */
+/** The node may win a race and make a fault fail. That is harmless but tests nothing, so the episode is retried. */
 const TRIES = 10
 
 /** Only the jail's mounts and the limited device differ on a plain volume, so one fault for each is enough. */
@@ -175,8 +175,8 @@ describe.each([
   })
   afterAll(() => cluster.down())
 
-  // Faults choose among plain files, so they meet these paths only if the node wins a race.
-  test('cannot lead reads and writes of its links, pipes and devices to the host', async () => {
+  // Faults pick only regular files, so they would hit these paths only if the node won a race.
+  test('cannot redirect reads and writes to the host through links, pipes or devices', async () => {
     const disks = cluster.disks!
     for (const path of ['wal', 'outside/wal', 'pipe', 'loop', `../..${hostFolder}/wal`]) {
       expect(String(await disks.read('n1', [{ path, at: 0, bytes: 8 }]))).toBe('')
@@ -204,7 +204,7 @@ describe.each([
   )
 })
 
-test('an image cannot name a helper for its clean-up in a label', async () => {
+test('an image cannot use labels to choose the helper that cleans it up', async () => {
   const context = mkdtempSync(join(tmpdir(), 'schism-labelled-'))
   writeFileSync(
     join(context, 'Dockerfile'),

@@ -1,7 +1,7 @@
 /**
- * Provides the images that a run needs: the tested system's and the agent's. Packages are installed on a Debian base
- * image, references are pulled, and folders are built. Two processes that build the same image at the same time both do
- * the work and end with the same tag.
+ * Provides the images of the system under test and of the agent. Packages are installed on a Debian base image, references
+ * are pulled, and folders are built. If two processes build the same image concurrently, both do the work and produce the
+ * same tag.
  */
 import { EnvironmentError, messageOf } from '../../errors.ts'
 import type { Image, ImageBuild, ImageSource } from '../../plugin/container.ts'
@@ -25,13 +25,13 @@ import { restoreImage, saveImage } from './saved-images.ts'
 export interface Images {
   readonly agent: PreparedImage
   readonly of: (member: Member) => PreparedImage
-  /** The image of a version to which nodes can be upgraded; there if a fault needs it. */
+  /** The image of a version that nodes can be upgraded to. Prepared only if a fault needs it. */
   readonly ofVersion: (version: string) => PreparedImage
-  /** Absent where nothing is copied to other hosts. */
+  /** All images, for copying to other hosts. May be absent if there are no other hosts. */
   readonly all?: readonly PreparedImage[]
 }
 
-/** Builds or pulls what is missing. @param members all that will run */
+/** Builds or pulls the missing images. @param members all nodes and helpers of the run */
 export const prepareImages = async (
   engine: Engine,
   request: ClusterRequest,
@@ -39,7 +39,7 @@ export const prepareImages = async (
 ): Promise<Images> => {
   const { systemName } = request
   const processor = await findProcessor(engine)
-  // Before the first build, which may take minutes.
+  // Fail on an unavailable image before the first build, which may take minutes.
   const sources = chooseSources(request, members, processor)
   const known = new Map<string, Promise<PreparedImage>>()
   const prepare = (image: ImageSource): Promise<PreparedImage> => {
@@ -55,7 +55,7 @@ export const prepareImages = async (
       return ensureDownloaded(engine, systemName, image, request)
     return buildFromFolder(engine, systemName, image.build, request)
   }
-  // One after the other: all of them start from a base image.
+  // Build the agent first, so that the parallel builds below find the base image ready.
   const agent = await ensureBuilt(engine, 'agent', { packages: agentPackages }, request)
   const images = await Promise.all(sources.ofMembers.map(prepare))
   await checkEmulation(engine, images, processor, request)
@@ -117,7 +117,7 @@ const installPackages = (
   return buildImage(engine, context, { ...options, args: {}, signal })
 }
 
-/** An image of sid does not depend on the base image of the day, and is saved: its packages leave the mirror. */
+/** Saves an image of sid to a file, because its packages disappear from the mirror. Its tag ignores the changing base image. */
 const ensureSaved = async (
   engine: Engine,
   label: string,
@@ -169,7 +169,7 @@ const ensureDownloaded = async (
 interface Download {
   readonly source: string
   readonly isPinned: boolean
-  /** Decides the tag. Contains the digests, so that an image from before a pin is not used. */
+  /** Determines the tag. Includes the digests, so that an image built before they were pinned is not reused. */
   readonly recipe: string
   build(engine: Engine, options: Omit<BuildOptions, 'args' | 'dockerfile'>): Promise<PreparedImage>
 }
@@ -195,7 +195,7 @@ const describeConda = (base: string, packages: readonly string[], processor: str
   }
 }
 
-/** Builds every time: the engine's cache knows what has changed. */
+/** Always builds, and relies on the engine's cache to skip unchanged steps. */
 const buildFromFolder = (
   engine: Engine,
   label: string,

@@ -1,4 +1,4 @@
-/** A whole command on an engine that shares no network, files or processes with it (`scripts/isolated-engine.sh`). */
+/** End-to-end test on an engine that shares no network, files or processes with schism (`scripts/isolated-engine.sh`). */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ const isolatedEngine = (action: string, ...images: readonly string[]) =>
     { env: { OWNER_PID: String(process.pid) } },
   )
 
-/** The server starts only with the file of the build and the mounted one. Without the latter, a kill would lose writes. */
+/** The server needs both the built-in config file and the mounted one. Without the latter, a kill would lose writes. */
 const project = (image: string) => ({
   Dockerfile: `FROM ${image}\nCOPY built.conf /etc/\n`,
   'built.conf': 'port 7001\nprotected-mode no\ninclude /etc/mounted.conf\n',
@@ -67,7 +67,7 @@ test.skipIf(process.getuid?.() !== 0)(
     expect(exitCode, all).toBe(0)
     const read = (file: string): string => readFileSync(join(folder, 'runs/latest', file), 'utf8')
     expect(read('run.json')).toContain('through a tunnel')
-    // A killed node refuses through the tunnel as it does directly: the outcome is definite.
+    // A killed node refuses connections through the tunnel too, so the operation is a definite failure.
     expect(read('history.jsonl')).toMatch(/"type":"fail".*Connection refused/)
   },
 )

@@ -1,4 +1,4 @@
-/** Joins what each host can do to its own nodes into one capability for the whole cluster. */
+/** Combines the capabilities of several hosts into one for the whole cluster, by routing each call to the right hosts. */
 import type { Clocks } from '../../plugin/capabilities/clocks.ts'
 import type { Disks } from '../../plugin/capabilities/disks.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
@@ -6,8 +6,11 @@ import type { Resources } from '../../plugin/capabilities/resources.ts'
 import { settleAll } from '../../promises.ts'
 
 /**
- * Which hosts get a call, by its first argument. `node`: a name. `nodes`: a list of names, which is split. `setting`: names, or
- * values by name, that replace an earlier setting, so hosts without any get the call too. `all`: it names no nodes.
+ * How a call is routed, based on its first argument:
+ * - `node`: one name. The call goes to that node's host.
+ * - `nodes`: a list of names, which is split by host. Hosts with none of them are skipped.
+ * - `setting`: names, or values by name, that replace an earlier setting. Split by host, but every host is called.
+ * - `all`: no names. Every host gets the same call.
  */
 type Route = 'node' | 'nodes' | 'setting' | 'all'
 
@@ -88,7 +91,7 @@ export const joinDisks = joinHosts<Disks>({
   unthrottle: 'all',
 } as const)
 
-/** Two hosts may use the same process id. Linux has none above this, so the digits above it can name the host. */
+/** PIDs can collide across hosts. Linux PIDs are below this number, so the higher digits can encode the host. */
 const PIDS = 10_000_000
 
 export const joinProcesses = (hosts: readonly OnHost<Processes>[]): Processes => {

@@ -6,7 +6,7 @@ import { clean } from './remove.ts'
 import { leftOf, toyRequest } from './testing/toy-cluster.ts'
 
 // Retried, because another test may run `schism clean` at the wrong moment.
-test('a kept cluster outlives its controller and later runs, until it is asked to go', {
+test('a kept cluster survives its controller and a normal clean-up, but not one with `kept`', {
   retry: 1,
 }, async () => {
   const { runId } = toyRequest()

@@ -1,6 +1,6 @@
 /**
- * Everything that a run creates carries the labels of its run, its host and its controller, so that `schism clean` can
- * tell what a killed run left from what another run uses (leftovers.ts).
+ * Everything that a run creates is labelled with its run, host and controller, so that `schism clean` can tell the leftovers
+ * of a killed run from the resources of a live one (leftovers.ts).
  */
 import { hostname } from 'node:os'
 import { ownController } from './controller.ts'
@@ -8,20 +8,20 @@ import { ownController } from './controller.ts'
 export const labelOf = {
   run: 'schism.run',
   host: 'schism.host',
-  /** The process id and the start time of the controller, and the scope in which they mean something. */
+  /** The controller's PID and start time. `scope` says where these are valid (controller.ts). */
   controller: 'schism.controller',
   scope: 'schism.scope',
   /** The value of SCHISM_JOB, by which a job on a shared engine finds its own containers. */
   job: 'schism.job',
-  /** The agent of a run. */
+  /** Marks the agent of a run. */
   agent: 'schism.agent',
   /** The member that a container or volume belongs to. */
   member: 'schism.member',
-  /** Nodes with file systems of their own, and their agent. The value is an image that has the tools to thaw them. */
+  /** Marks nodes that have their own file systems, and their agent. The value is an image with the tools to thaw them. */
   disks: 'schism.disks',
   /** An empty volume that marks its run as kept for inspection, because the labels of a container cannot change. */
   kept: 'schism.kept',
-  /** An image that schism built, by its name. */
+  /** Marks an image that schism built. The value is its name. */
   image: 'schism.image',
   /** The id of the base image that it was built on. */
   base: 'schism.base',
@@ -33,7 +33,7 @@ export type Labels = Readonly<Record<string, string>>
 
 /** The labels of everything that this process creates for a run. */
 export const labelsOfRun = (runId: string): Labels => {
-  // In two labels: an earlier version of schism would not recognize a live process in one with the scope.
+  // The scope has a separate label, because older versions of schism would otherwise mistake a live run for a dead one.
   const [pid, start, scope] = ownController().split(':')
   return {
     [labelOf.run]: runId,
@@ -41,12 +41,12 @@ export const labelsOfRun = (runId: string): Labels => {
     [labelOf.controller]: `${pid}:${start}`,
     [labelOf.scope]: scope!,
     [labelOf.job]: process.env.SCHISM_JOB ?? '',
-    // A container inherits the labels of its image. With these, a tested image could get itself run as a helper.
+    // Containers inherit their image's labels. Clear these two, or a tested image could get itself run as a privileged helper.
     [labelOf.agent]: '',
     [labelOf.disks]: '',
   }
 }
 
-/** The controller of a labelled thing, as `ownController` names it. */
+/** The controller that created a resource, in the format of `ownController`. */
 export const controllerOf = (labels: Labels): string =>
   `${labels[labelOf.controller]}:${labels[labelOf.scope] ?? ''}`

@@ -7,7 +7,7 @@ import { openEngine } from './engine.ts'
 import { clean } from './remove.ts'
 import { bytesOf, leftOf, toyRequest, withCluster } from './testing/toy-cluster.ts'
 
-/** Starts a controller that cleans up, brings up a cluster, says so and waits. */
+/** Starts a controller in a new PID namespace. It cleans up, starts a cluster, prints "up" and waits. */
 const startElsewhere = (runId: string) => {
   const script = `
     const { dockerCluster } = await import(${JSON.stringify(`${import.meta.dirname}/docker.ts`)})
@@ -22,7 +22,7 @@ const startElsewhere = (runId: string) => {
   return execa('unshare', ['--pid', '--kill-child', ...node], { reject: false })
 }
 
-/** Other tests may be starting a cluster, but never in another namespace. */
+/** Skipping the grace period is safe: other tests may be starting a cluster, but never in another PID namespace. */
 const cleanAtOnce = () => clean(openEngine(), { all: false, startMs: 0 })
 
 test.runIf(process.getuid?.() === 0)(

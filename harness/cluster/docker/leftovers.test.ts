@@ -1,4 +1,4 @@
-/** Runs whose controller is out of sight, and whose parts are on several engines. */
+/** Tests runs whose controller process we cannot see, and whose resources are on several engines. */
 import { expect, test } from 'vitest'
 import { ownController } from './controller.ts'
 import type { Engine } from './engine.ts'

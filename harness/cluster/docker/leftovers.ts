@@ -1,10 +1,10 @@
 /**
- * Finds the dead runs of controllers that we cannot see, because they are in another container or on another machine.
- * In doubt, a run is alive.
+ * Finds dead runs whose controller process we cannot see, because it is in another container or on another machine. When in
+ * doubt, a run counts as alive.
  *
- * The engine is all that such controllers share with us. A live controller keeps a connection to its agent open, and
- * the program at its other end exits when that connection closes. A run that is just starting has no such connection
- * yet, so it must also be old enough.
+ * We share only the engine with such a controller. A live controller keeps a connection to its agent open, and the agent's
+ * program exits when that connection closes. So a run is dead if none of its agents runs that program. A run that is just
+ * starting has no connection yet, so it must also be older than `START_MS`.
  */
 import { findLiveness } from './controller.ts'
 import { attempt, type Engine } from './engine.ts'
@@ -21,13 +21,13 @@ export interface Owned {
   readonly isOverlay?: boolean
 }
 
-/** How long a cluster may take from its newest container to the connection with its agent, ms. */
+/** The longest that a starting cluster may take between creating its newest resource and connecting to its agent. */
 export const START_MS = 60_000
 
-/** Containers outside a cluster have no agent: those from which the deterministic machine makes its disks. */
+/** The age limit for containers outside a cluster, which have no agent. The deterministic VM makes its disks from these. */
 const WITHOUT_AGENT_MS = 3_600_000
 
-/** @returns the keys (`keyOfRun`) of the dead runs among the owners of these things, which may be on several engines */
+/** @returns the keys (`keyOfRun`) of the dead runs that own any of these resources, which may be on several engines */
 export const findAbandonedRuns = async (
   things: readonly Owned[],
   startMs = START_MS,
@@ -50,13 +50,13 @@ export const keyOfRun = (labels: Labels): string => `${controllerOf(labels)} ${l
 const isAbandoned = async (own: readonly Owned[], startMs: number): Promise<boolean> => {
   const agents = own.filter(({ labels }) => labels[labelOf.agent])
   const isCluster = agents.length > 0 || own.some(({ isNetwork }) => isNetwork)
-  // Every manager of a Swarm lists an overlay network, also one whose agents are all on other hosts.
+  // Every Swarm manager lists an overlay network, even if all of its agents are on other hosts.
   if (agents.length === 0 && own.some(({ isOverlay }) => isOverlay)) return false
   if (!((await findIdleMs(own)) > (isCluster ? startMs : WITHOUT_AGENT_MS))) return false
   return !(await Promise.all(agents.map(isConnected))).includes(true)
 }
 
-/** The age of the newest thing; NaN if an age is unknown. Clocks differ, so each engine tells the age of its own things. */
+/** The age of the newest resource; NaN if any age is unknown. Each age is measured on the clock of its own engine. */
 const findIdleMs = async (own: readonly Owned[]): Promise<number> => {
   const engines = [...new Set(own.map(({ engine }) => engine))]
   const ages = await Promise.all(

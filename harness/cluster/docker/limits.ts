@@ -1,10 +1,10 @@
-/** Sets the limits of a node's processor time and memory through the engine, so that they hold across restarts. */
+/** Sets a node's CPU and memory limits through the engine, so that they survive restarts. */
 import { inspectNode } from './containers.ts'
 import { attempt } from './engine.ts'
 import type { DockerNode } from './node.ts'
 import { isPodman, type Limits, updateOnPodman } from './podman.ts'
 
-/** The limits that Podman does not remember. */
+/** Podman forgets limits on a restart, so they are stored here. */
 const remembered = new WeakMap<DockerNode, Limits>()
 
 export const setLimits = async (node: DockerNode, change: Limits): Promise<void> => {

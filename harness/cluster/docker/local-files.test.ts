@@ -24,7 +24,7 @@ describe.skipIf(process.platform === 'win32')('local files', () => {
     expect(entries[1]?.header).toMatchObject({ name: './key', ...rights })
   })
 
-  test('a pipe is left out of a folder, and refused alone', async () => {
+  test('a pipe is skipped inside a folder, and rejected on its own', async () => {
     execFileSync('mkfifo', [join(folder, 'pipe')])
     const { entries, leftOut } = await listLocalFiles(folder, usual)
     expect([entries.length, leftOut]).toEqual([2, [expect.stringMatching(/pipe$/)]])

@@ -1,6 +1,6 @@
 /**
- * Lists the local files that a container gets, with the modes and owners that a bind mount would show on this platform.
- * Sockets, pipes and devices cannot be copied, so no container reaches a program of this machine through a mount.
+ * Lists the local files to copy into a container, with the modes and owners that a bind mount would show on this platform.
+ * Sockets, pipes and devices are skipped, so a container cannot reach a local program through a mount.
  */
 import { access, constants, lstat, readdir, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ export interface ListOptions {
   readonly platform?: NodeJS.Platform
 }
 
-/** Every run copies the files again. */
+/** The size is limited because every run copies the files again. */
 const MAX_BYTES = 2 * 2 ** 30
 const MAX_ENTRIES = 200_000
 
@@ -70,7 +70,7 @@ const rightsOf = (
   { isWritable, isRootless, platform = process.platform }: ListOptions,
 ) => {
   if (platform !== 'linux') {
-    // There, every user of a container can read mounted files. MySQL ignores a file that everybody may write.
+    // On macOS and Windows, all container users can read mounted files. Avoid world-writable files, which MySQL ignores.
     if (type === 'directory') return { mode: isWritable ? 0o777 : 0o755 }
     return { mode: (mode & 0o100 ? 0o755 : 0o644) | (isWritable ? 0o020 : 0) }
   }

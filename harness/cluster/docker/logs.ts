@@ -1,4 +1,4 @@
-/** Reads what nodes have printed, over all their restarts, also after a kill. */
+/** Reads the output of nodes, across restarts and kills. */
 import { createWriteStream } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -52,8 +52,8 @@ async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGener
 }
 
 /**
- * Each frame of a log starts with a time. Podman sends a frame for each write, so a line that was written in pieces,
- * such as Go's panic, would have times in its middle. The returned function must get all frames, in order.
+ * Each log frame starts with a timestamp. Podman sends one frame per write, so a line that was written in pieces, such as a
+ * Go panic, would have timestamps in the middle. The returned function strips those. It must see all frames, in order.
  */
 export const innerTimeRemover = (): ((payload: Buffer) => Buffer) => {
   let isInLine = false
@@ -72,13 +72,13 @@ const findLastFrameEnd = (framed: Buffer): number => {
   }
 }
 
-/** The last lines that a node printed, without times. */
+/** The last lines that a node printed, without timestamps. */
 export const lastLines = async (node: DockerNode, lines: number): Promise<readonly string[]> => {
   const log = await readLog(node.engine, node, { tail: lines, timestamps: false })
   return log.toString('utf8').split('\n').filter(Boolean)
 }
 
-/** The last lines that a node has printed since a time, without times; enough to find an error in them. */
+/** The last `SEARCHED_LINES` lines that a node has printed since the given time, without timestamps. */
 export const readOutput = async (node: DockerNode, since: Date): Promise<readonly string[]> => {
   const options = { tail: SEARCHED_LINES, timestamps: false, since: await toSeconds(node, since) }
   return (await readLog(node.engine, node, options)).toString('utf8').split('\n')
@@ -114,8 +114,8 @@ const keepLastLines = (log: Buffer, lines: number): Buffer => {
 }
 
 /**
- * The engine sends both outputs in frames: 8 bytes (stream, 3 zeros, length) and a payload. Returns all payloads in
- * their order; the last frame may be truncated.
+ * The engine multiplexes stdout and stderr into frames: an 8-byte header (stream, 3 zeros, length) and a payload.
+ * Concatenates the payloads; the last frame may be truncated.
  */
 export const joinFrames = (framed: Buffer): Buffer => Buffer.concat(splitFrames(framed))
 

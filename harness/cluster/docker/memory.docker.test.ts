@@ -1,6 +1,6 @@
 /**
- * The agent's program, run here instead of in its container, on processes of this test's own: whom it stops, when
- * it keeps its hands off, and that it leaves no trace of itself.
+ * Runs the agent's program outside its container, against this test's own processes. Checks when it patches a vDSO, when it
+ * refuses to, and that it leaves no tracer attached.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -40,7 +40,7 @@ afterAll(() => {
   for (const child of started) child.kill('SIGKILL')
 })
 
-/** A process once it executes its program, with its vDSO. */
+/** Waits for a child to exec its program, and finds its vDSO. */
 const mapped = async ({ pid = 0 }: ChildProcess): Promise<Mapped> => {
   await new Promise((resolve) => setTimeout(resolve, 200))
   const line = /^(\w+)-\w+ .*\[vdso\]$/m.exec(readFileSync(`/proc/${pid}/maps`, 'utf8'))
@@ -60,7 +60,7 @@ const change = (old: string, text: string): Change => ({
 })
 
 describe('the agent', () => {
-  it('writes into a process that sleeps, and into one that never does, and leaves both as they were', async () => {
+  it('patches both a sleeping and a busy process, and leaves their state unchanged', async () => {
     for (const target of [sleeping, busy]) {
       const before = status(target, 'State')
       expect(await patch(target, [change('\0\0', 'ab')])).toBe('ok')
@@ -70,7 +70,7 @@ describe('the agent', () => {
     }
   })
 
-  it('writes nothing while a thread executes what is about to change', async () => {
+  it('writes nothing while a thread is executing in a protected window', async () => {
     const said = readFileSync(`/proc/${sleeping.pid}/syscall`, 'utf8').trim()
     const counter = Number(said.split(' ').at(-1))
     const absolute = { ...change('cd', 'ef'), offset: sleeping.base + OFFSET }
@@ -87,17 +87,17 @@ describe('the agent', () => {
     expect(status(sleeping, 'TracerPid')).toBe('0')
   })
 
-  it('writes nothing, or all, over another text than the one expected', async () => {
+  it('applies none of the changes if one finds unexpected bytes', async () => {
     const wrong = { ...change('xy', 'zz'), offset: OFFSET + 8 }
     expect(await patch(busy, [change('cd', 'ef'), wrong])).toBe('changed')
     expect(await patch(busy, [change('cd', 'ef')])).toBe('ok')
   })
 
-  it('takes what is already written for written', async () => {
+  it('accepts a change that is already applied', async () => {
     expect(await patch(busy, [change('cd', 'ef')])).toBe('ok')
   })
 
-  it('says who is gone', async () => {
+  it('reports a missing process as gone', async () => {
     expect(await patch({ pid: 2 ** 22 + 1, base: 0 }, [change('a', 'b')])).toBe('gone')
     const outcomes = await memory.poke([change('a', 'b')], [{ pid: 2 ** 22 + 1, base: 0 }])
     expect([...outcomes.values()]).toEqual(['gone'])

@@ -1,6 +1,6 @@
 /**
- * The agent's requests about the vDSO of other processes (`clocks/vdso.pl`). Offsets count from its base, which differs
- * between processes and changes when a process executes another program.
+ * Agent requests that read and patch the vDSO of other processes (`clocks/vdso.pl`). Offsets are relative to the vDSO's base
+ * address, which differs between processes and changes on exec.
  */
 
 /** Some bytes of a vDSO. */
@@ -9,7 +9,7 @@ export interface Range {
   readonly length: number
 }
 
-/** Bytes to write at an offset; if `old` is given, only over these. */
+/** Bytes to write at an offset. If `old` is given, the current bytes must match it. */
 export interface Change {
   readonly offset: number
   readonly old?: Buffer
@@ -18,20 +18,20 @@ export interface Change {
 
 export interface Mapped {
   readonly pid: number
-  /** Where its vDSO begins; 0 if it has none of 64 bits. */
+  /** The base address of its vDSO; 0 if it has no 64-bit vDSO. */
   readonly base: number
 }
 
 export interface Scanned extends Mapped {
   /** The container that it runs in, as the request named it. */
   readonly container: string
-  /** Its command's name, as the kernel keeps it: 15 characters. */
+  /** The command name, which the kernel truncates to 15 characters. */
   readonly name: string
   /** The requested ranges, joined. */
   readonly bytes: Buffer
 }
 
-/** By pid: `ok`, `gone`, `busy` (worth another try), `changed`, or an error. */
+/** pid → `ok`, `gone`, `busy` (retry), `changed` (the bytes did not match `old`), or an error message. */
 export type Outcomes = ReadonlyMap<number, string>
 
 export interface Unshiftable extends Pick<Scanned, 'pid' | 'name'> {
@@ -46,11 +46,11 @@ export interface Memory {
     ranges: readonly Range[],
     containers: ReadonlyMap<string, Buffer | undefined>,
   ): Promise<readonly Scanned[]>
-  /** A process of a container whose clock a patched vDSO may not reach. */
+  /** Finds a process in the container whose clock may be unaffected by a patched vDSO. */
   findUnshiftable(container: string): Promise<Unshiftable | undefined>
   /** Writes while the processes run. */
   poke(changes: readonly Change[], processes: readonly Mapped[]): Promise<Outcomes>
-  /** Writes while all threads of a process are stopped and none stands in a window. */
+  /** Writes while all threads of a process are stopped, and only if none is executing code in one of the `windows`. */
   patch(
     changes: readonly Change[],
     windows: readonly Range[],
@@ -58,7 +58,7 @@ export interface Memory {
   ): Promise<Outcomes>
 }
 
-/** @param request sends one line and returns what was printed */
+/** @param request sends one line to the agent and returns its output */
 export const memoryOf = (request: (text: string) => Promise<string>): Memory => ({
   vdso: async () => Buffer.from(await request('vdso'), 'hex'),
   scan: async (ranges, containers) => {

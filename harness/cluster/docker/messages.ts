@@ -1,6 +1,6 @@
 /**
- * Clients of reference systems in containers, over TCP. The first request connects, and so does the first one after a
- * break or a silence. No request is sent twice, and one that was never sent certainly did not happen.
+ * TCP clients for reference systems that run in containers. A client connects on its first request, and reconnects after the
+ * connection breaks or goes silent. Requests are never resent, and a request that was never sent is a definite failure.
  */
 
 import { connect, type Socket } from 'node:net'

@@ -62,7 +62,7 @@ describe('the network of a docker cluster', () => {
     expect(await network().countDropped()).toBeGreaterThan(0)
   })
 
-  it('replaces the grudge before', async () => {
+  it('replaces the previous grudge', async () => {
     await network().setGrudge(halves)
     await network().setGrudge({ n1: ['n2'], n2: ['n1'] })
     expect(droppedLinks(await network().probe())).toEqual(['n1→n2', 'n2→n1'])
@@ -73,14 +73,14 @@ describe('the network of a docker cluster', () => {
     expect(droppedLinks(await network().probe())).toEqual(['n2→n1'])
   })
 
-  it('cuts clients off in the direction asked for, and nobody else', async () => {
+  it('cuts clients off in the requested direction, and leaves other links alone', async () => {
     await network().setGrudge({ n1: ['clients'], clients: ['n2'] })
     expect(droppedLinks(await network().probe())).toEqual(['clients→n1', 'n2→clients'])
     expect(await answers(cluster, 'n1', 'n2', 'ipv6')).toBe(true)
     await network().clear()
   })
 
-  it('sees the cuts of nodes that are dead or frozen', async () => {
+  it('probes the links of dead and paused nodes correctly', async () => {
     const processes = cluster.processes!
     await network().setGrudge(halves)
     await Promise.all([processes.kill(['n1']), processes.pause(['n3'])])
@@ -88,7 +88,7 @@ describe('the network of a docker cluster', () => {
     await Promise.all([processes.start(['n1']), processes.resume(['n3'])])
   })
 
-  it('heals, also twice, and leaves name resolution alone', async () => {
+  it('heals idempotently, and leaves name resolution working', async () => {
     await network().setGrudge(halves)
     await measured('clear', () => network().clear())
     await network().clear()
@@ -97,7 +97,7 @@ describe('the network of a docker cluster', () => {
     expect(await cluster.exec('n1', ['getent', 'hosts', 'n5'])).toMatch(/(198\.1[89]|fd53)/)
   })
 
-  it('refuses a grudge of an unknown node', async () => {
+  it('rejects a grudge that names an unknown node', async () => {
     await expect(network().setGrudge({ n1: ['n9'] })).rejects.toThrow('n9: no such node')
   })
 })

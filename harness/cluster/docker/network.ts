@@ -1,7 +1,6 @@
 /**
- * Partitions, as nftables rules in the nodes' network namespaces. A packet is dropped on arrival, by its sender's
- * address, so the sender notices nothing but silence. Packets to clients are dropped on departure, because the host has
- * no rules of ours.
+ * Implements partitions as nftables rules in the nodes' network namespaces. The receiver drops packets by source address, so
+ * the sender gets no error. Packets to clients are dropped by the sender instead, because we install no rules on the host.
  */
 import { createSocket } from 'node:dgram'
 import { milliseconds, realClock, sleep } from '../../clock.ts'
@@ -24,7 +23,7 @@ import type { Addresses } from './subnet.ts'
 import type { AgentOf } from './traffic/places.ts'
 import { addressesIn, type Ends, type NetworkMember } from './traffic/places.ts'
 
-/** While a probe has not arrived, all are sent again, with these waits. */
+/** How long to wait after each round of probes. All probes are resent as long as any is missing. */
 const probeWaitsMs = [5, 10, 20, 40, 80]
 
 export const nodeNetwork = (agentOf: AgentOf, ends: Ends): Network => {
@@ -90,7 +89,7 @@ const addressesByName = (members: readonly NetworkMember[]): Readonly<Record<str
 
 type CountsByNode = ReadonlyMap<string, readonly ProbeCounts[]>
 
-/** Sends probes over every link until each has arrived, or for the last time. */
+/** Sends probes over every link until all have arrived or the retries run out. */
 const exchange = async (agentOf: AgentOf, ends: Ends): Promise<CountsByNode> => {
   const { members, host } = ends
   let counts: CountsByNode = new Map()
@@ -125,7 +124,7 @@ const send = (agentOf: AgentOf, from: NetworkMember, ends: readonly Addresses[])
     programCommand('traffic/send-probes.pl', [probePort, ...ends.flatMap(addressesIn)]),
   )
 
-/** Sends probes on the way that clients take. */
+/** Sends probes along the clients' route: directly, or through the tunnel. */
 const sendAsClient = async ({ members, tunnel }: Ends): Promise<void> => {
   const addresses = members.flatMap((member) => addressesIn(member.addresses))
   if (tunnel) return tunnel.sendDatagrams(addresses.map((host) => ({ host, port: probePort })))
@@ -134,7 +133,7 @@ const sendAsClient = async ({ members, tunnel }: Ends): Promise<void> => {
       (address) =>
         new Promise<void>((resolve) => {
           const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4')
-          // A probe that cannot be sent does not arrive, which is the result wanted.
+          // Ignore send errors: the probe then does not arrive, and the link is reported as dropped.
           const finish = (): void => {
             socket.close()
             resolve()

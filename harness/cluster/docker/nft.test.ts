@@ -22,10 +22,10 @@ ip6 saddr { fd53::b, fd53::c } counter drop comment "cut"
 }
 `)
   })
-  it('drops nothing for nobody', () => {
+  it('drops nothing if there are no senders', () => {
     expect(grudgeScript([])).not.toContain('drop')
   })
-  it('drops what goes to the host where it departs', () => {
+  it('drops packets to the host in the output chain', () => {
     const script = grudgeScript([], [{ ipv4: '198.18.0.1', ipv6: undefined }])
     expect(script).toContain('hook output priority -300')
     expect(script).toContain('ip daddr { 198.18.0.1 } counter drop')
@@ -41,13 +41,13 @@ ip6 saddr { fd53::b, fd53::c } counter drop comment "cut"
 })
 
 describe('deleteTables', () => {
-  it('first makes what it deletes, so that it may be absent', () => {
+  it('creates a table before deleting it, so a missing table is not an error', () => {
     expect(deleteTables(['a'])).toBe('table inet a {}\ndelete table inet a\n')
   })
 })
 
 describe('parseProbeCounts', () => {
-  it('joins the two places by other end and family', () => {
+  it('pairs the arrived and passed counters by peer and IP family', () => {
     const rule = (chain: string, comment: string, packets: number) => ({
       rule: { chain, comment, expr: [{ match: {} }, { counter: { packets } }] },
     })

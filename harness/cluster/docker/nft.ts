@@ -1,6 +1,6 @@
 /**
- * Scripts for `nft -f -`. Each is one transaction that replaces a table of ours in a node's network namespace. Other
- * tables stay untouched: one of them belongs to Docker's name resolution.
+ * Generates scripts for `nft -f -`. Each is one transaction that replaces one of our tables in a node's network namespace.
+ * Other tables are left alone, because Docker's DNS depends on one of them.
  */
 import type { Addresses } from './subnet.ts'
 
@@ -11,12 +11,12 @@ export const probeTable = 'schism_probe'
 /** The port of the discard protocol: only our probes go there. */
 export const probePort = 9
 
-/** Without neighbour discovery, which is IPv6's ARP, a one-way cut would stop both directions. */
+/** Lets neighbour discovery (IPv6's ARP) through. Otherwise a one-way partition would block both directions. */
 export const passNeighbours = 'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept'
 
 /**
- * Drops every packet from the senders on arrival, and every packet to the receivers on departure. The only receiver is
- * the host, which has no rules of ours.
+ * Drops all incoming packets from `senders`, and all outgoing packets to `receivers`. The only receiver is ever the host,
+ * where we install no rules.
  */
 export const grudgeScript = (
   senders: readonly Addresses[],
@@ -41,7 +41,7 @@ const dropChain = (
         passNeighbours,
         ...familiesOf(members).flatMap(({ family, addresses }) => {
           const match = `${family} ${side} { ${addresses.join(', ')} }`
-          // Only the system's own traffic is counted: no probe, and no "port unreachable" that answers one.
+          // Count only the system's own traffic, not probes or the "port unreachable" replies to them.
           return [
             `${match} udp dport ${probePort} drop`,
             `${match} ${family === 'ip' ? 'icmp' : 'icmpv6'} type destination-unreachable drop`,
@@ -52,7 +52,7 @@ const dropChain = (
   '}',
 ]
 
-/** Counts the probes from and to each end before and after the place where a partition drops them. */
+/** Counts the probes from and to each peer twice: just before and just after the partition's drop rules. */
 export const probeScript = (
   senders: Readonly<Record<string, Addresses>>,
   receivers: Readonly<Record<string, Addresses>> = {},
@@ -86,7 +86,7 @@ const countChains = (
 export const deleteTables = (tables: readonly string[], family: 'inet' | Family = 'inet'): string =>
   tables.map((table) => `table ${family} ${table} {}\ndelete table ${family} ${table}\n`).join('')
 
-/** Probes per other end and family at each of the two places. */
+/** For one peer and IP family, how many probes reached the drop rules and how many passed them. */
 export interface ProbeCounts {
   readonly direction: 'in' | 'out'
   readonly peer: string
@@ -118,7 +118,7 @@ interface Rule {
   readonly expr: readonly { readonly counter?: { readonly packets: number } }[]
 }
 
-/** The rules with a comment in what `nft -j list` prints, with the packets that each has counted. */
+/** Parses the output of `nft -j list`, and returns the packet count of each rule that has a comment. */
 export const parseCounters = (json: string) => {
   const { nftables } = JSON.parse(json) as { nftables: readonly { rule?: Rule }[] }
   return nftables.flatMap(({ rule }) => {
@@ -139,7 +139,7 @@ const familiesOf = (
   ].filter(({ addresses }) => addresses.length > 0)
 }
 
-/** Writes one statement a line: nft refuses two closing braces on one. */
+/** Writes one statement per line, because nft rejects two closing braces on the same line. */
 export const replaceTable = (
   table: string,
   lines: readonly string[],

@@ -67,7 +67,7 @@ export interface DockerNode {
   readonly name: string
   /** The engine of its host. */
   readonly engine: Engine
-  /** The node container's name, and its full id, which another version changes. */
+  /** The node container's name. `containerId` is its full id, which changes when the node changes version. */
   readonly container: string
   containerId: string
   /** The names of the containers that ran earlier versions; they keep their logs. */
@@ -75,7 +75,7 @@ export interface DockerNode {
   readonly addresses: Addresses
   /** The host pid of the holder, which owns the network namespace. */
   readonly networkPid: number
-  /** The user started it, so it has no holder and `networkPid` is its own first process. */
+  /** Set if the user started the container. It then has no holder, and `networkPid` is its own first process. */
   readonly isAttached?: true
   /** Undefined if it has no volume of its own. */
   readonly dataFolder: string | undefined
@@ -83,7 +83,7 @@ export interface DockerNode {
   readonly isSupervised: true | undefined
   /** The loop device of the data folder, if that is a file system of its own. */
   readonly device: string | undefined
-  /** The image and labels of containers that help with this node. */
+  /** The image and labels for this node's helper containers. */
   readonly helperImage: string
   readonly labels: Labels
   /** Absent if schism did not create the container. */
@@ -132,8 +132,8 @@ const startHolder = (holder: Container, node: string): Promise<number> =>
   })
 
 /**
- * Podman's name server is optional, and answers from the address of the clients, which faults cut off. Podman also
- * copies the host's own /etc/hosts, in which `n1` may be another machine. Entries of ours come before those.
+ * Lists /etc/hosts entries for Podman. Its DNS server is optional, and shares the clients' address, which faults can cut
+ * off. Podman also copies the host's /etc/hosts, where `n1` may be another machine; our entries take precedence.
  */
 const listHosts = ({ peer, peers, spec }: NodeRequest): string[] => {
   const { hostname = peer.name } = spec.settings ?? {}
@@ -174,7 +174,7 @@ const createHolder = (engine: Engine, name: string, request: NodeRequest): Promi
     })
   })
 
-/** Creates the node's container while the holder starts: it has to run only when the node starts. */
+/** Creates the node's container while the holder is starting. The holder only has to run once the node starts. */
 const prepareNode = async (
   engine: Engine,
   name: string,
@@ -193,7 +193,7 @@ export type ContainerRequest = Pick<
   'runId' | 'peer' | 'spec' | 'image' | 'agentImage' | 'labels' | 'uploads'
 >
 
-/** Puts another container in the place of a node that does not run, with the same data and addresses. */
+/** Replaces the container of a stopped node, keeping its data and addresses. */
 export const replaceContainer = async (
   node: DockerNode,
   request: ContainerRequest,
@@ -251,7 +251,7 @@ const createContainer = (
     return container.id
   })
 
-/** Replaces the image's entry point, which would run before the arguments, unless the settings ask for it. */
+/** Overrides the image's entry point, which would otherwise wrap `argv`, unless the settings say to keep it. */
 const programOf = ({
   argv,
   settings,
@@ -276,7 +276,7 @@ const mountOf = (
   },
 })
 
-/** Puts files into a node that does not run: absolute path → text. */
+/** Writes files into a stopped node. @param files absolute path → text */
 export const writeFiles = (
   { name, engine, container }: DockerNode,
   files: NonNullable<NodeSpec['files']>,
@@ -288,7 +288,7 @@ const putFiles = async (
   files: NonNullable<NodeSpec['files']>,
   user: string | undefined,
 ): Promise<void> => {
-  // The engine knows no user names: if another user than root runs the node, everybody may write.
+  // Files cannot be assigned to a user by name here, so they are world-writable if the node sets its own user.
   const owned = { mode: user === undefined ? 0o644 : 0o666, uid: 0, gid: 0 }
   const texts = Object.entries(files).map(async ([to, text]) => ({
     ...owned,
@@ -298,7 +298,7 @@ const putFiles = async (
   await putTexts(container, await Promise.all(texts))
 }
 
-/** The engine makes missing parent folders; entries for them would change existing ones. */
+/** The archive has no folder entries: the engine creates missing parents, and entries would modify existing folders. */
 const putTexts = async (container: Container, texts: readonly OwnedText[]): Promise<void> => {
   const archive = pack()
   for (const { to, text, ...owned } of texts)

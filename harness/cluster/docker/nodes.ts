@@ -1,6 +1,6 @@
 /**
- * Creates a run's nodes and helpers at the same time, and starts each as soon as the nodes that it waits for are
- * started, healthy or completed. Spare nodes, which a fault may add later, are created but not started.
+ * Creates a run's nodes and helpers concurrently, and starts each one as soon as its dependencies are started, healthy or
+ * completed. Spare nodes, which a fault may add later, are created but not started.
  */
 
 import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
@@ -16,7 +16,7 @@ import { containerName, createNode, type DockerNode, type NodeRequest } from './
 import { quoteLogs } from './ready.ts'
 import { Uploads } from './uploads.ts'
 
-/** A host of the cluster, while its agent starts. */
+/** A host of the cluster whose agent may still be starting. */
 export interface StartingHost {
   readonly engine: Engine
   readonly agent: NodeRequest['agent']
@@ -29,7 +29,7 @@ interface NodesRequest extends Pick<NodeRequest, 'subnet' | 'labels' | 'storage'
   readonly images: Images
 }
 
-/** How long a node waits for another one. */
+/** How long a node waits for a dependency. */
 const patienceMs = 60_000
 const pollMs = 200
 
@@ -123,14 +123,14 @@ const volumeOf = async (engine: Engine, image: string): Promise<string | undefin
   return Object.keys(Config.Volumes ?? {})[0]
 }
 
-/** Faults of a disk without data would prove nothing. */
+/** A disk fault on a node without a data folder would test nothing. */
 const refuseDiskFaults = (name: string, needs: NonNullable<ClusterRequest['needs']>): never => {
   const disks = ['files', 'volume', 'disk-rate']
   const fault = Object.keys(needs).find((one) => needs[one]!.some((need) => disks.includes(need)))
   throw new EnvironmentError(`fault ${fault}: ${name} has no data folder: no volume is its own`)
 }
 
-/** Returns when another node is started, healthy or completed, as asked. */
+/** Waits until a dependency is started, healthy or completed, as `until` specifies. */
 const awaitNode = async (
   { name, until }: StartsAfter,
   { node, spec }: Created,

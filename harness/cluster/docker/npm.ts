@@ -27,7 +27,7 @@ export const npmDockerfile = (base: string, { name, digest = '' }: NpmPackage): 
   )
 }
 
-/** The npm that came with this Node, which need not be in PATH. It knows the user's registry, proxy and token. */
+/** Prefers the npm bundled with this Node, which may not be in PATH. npm knows the user's registry, proxy and token. */
 const findNpm = (): readonly [string, ...string[]] => {
   const script = ['../lib/node_modules', 'node_modules']
     .map((folder) => join(dirname(process.execPath), folder, 'npm/bin/npm-cli.js'))
@@ -35,7 +35,10 @@ const findNpm = (): readonly [string, ...string[]] => {
   return script === undefined ? ['npm'] : [process.execPath, script]
 }
 
-/** Downloads the package with this machine's npm, and runs none of its scripts. @throws EnvironmentError, also for another digest */
+/**
+ * Downloads a package with this machine's npm, without running its scripts.
+ * @throws EnvironmentError if the download fails or its digest does not match
+ */
 export const downloadFromNpm = async (
   { name, digest }: NpmPackage,
   folder: string,

@@ -32,7 +32,7 @@ test('a base image with a pin is pulled by its digest', () => {
   expect(findDebianImage('sid', pins)).toBe('debian:sid-slim')
 })
 
-test('an npm package with another digest is refused', () =>
+test('an npm package with the wrong digest is rejected', () =>
   withTempFolder(async (folder) => {
     // npm packs a folder as it would download a package, and needs no registry for it.
     const [name, into] = [join(folder, 'server'), join(folder, 'download')]
@@ -47,7 +47,7 @@ test('an npm package with another digest is refused', () =>
     await download(`sha512-${createHash('sha512').update(packed).digest('base64')}`)
   }))
 
-test('a conda package with another digest is refused', () =>
+test('a conda package with the wrong digest is rejected', () =>
   withTempFolder(async (folder) => {
     const server = createServer((_, response) => response.end('package')).listen(0, '127.0.0.1')
     onTestFinished(() => void server.close())

@@ -20,7 +20,7 @@ export const NOT_PINNED = '(not pinned by a digest)'
 
 export const readPins = (): Pins => JSON.parse(readFileSync(PINS_FILE, 'utf8'))
 
-/** Without a registry's name: the engine's configuration decides. */
+/** The name has no registry, so the engine's configuration chooses one. */
 export const nameDebianImage = (release: DebianRelease): string => `debian:${release}-slim`
 
 /** The base image to pull: by its digest, if it has a pin. */
@@ -29,7 +29,7 @@ export const findDebianImage = (release: DebianRelease, pins = readPins()): stri
   return name in pins.images ? `debian@${pins.images[name]}` : name
 }
 
-/** @param platform conda's name for a system and processor, each of which gets other files */
+/** @param platform conda's name for the OS and architecture, such as `linux-64`; each platform has different files */
 export const nameCondaRequest = (packages: readonly string[], platform: string): string =>
   `${platform} ${packages.toSorted().join(' ')}`
 

@@ -1,7 +1,7 @@
 /**
- * Creates the network that a system describes, such as that of a compose file, with its subnet and fixed addresses. The
- * subnet may be taken: by another run of the same system, which is waited for, or by the system itself, started by
- * hand.
+ * Creates the network that a system specifies, for example in a compose file, with its subnet and fixed addresses. If
+ * another run is using the subnet, we wait for that run to end. If anything else is using it, such as a copy of the system
+ * started by hand, we pick another subnet, or fail if the system needs fixed addresses.
  */
 import { addressOf, numberOf, overlap, type Range, rangeOf } from '../../addresses.ts'
 import { milliseconds, realClock, sleep } from '../../clock.ts'
@@ -77,7 +77,7 @@ const findTaker = async (
   return taker && { name: `network ${taker.Name}`, isRun: labelOf.run in (taker.Labels ?? {}) }
 }
 
-/** Gives members the addresses of the plan, and free ones to the others. */
+/** Assigns each member its fixed address, or a free one if it has none. */
 export const describePlanned = (
   name: string,
   plan: NetworkPlan,
@@ -108,10 +108,10 @@ export const describePlanned = (
   }
 }
 
-/** Leaves out the first addresses, which people assign by hand. */
+/** Skips the low addresses, which people tend to assign by hand. */
 const firstHost = 101
 
-/** Free addresses, those from `firstHost` on first. @throws EnvironmentError if there are too few */
+/** Picks free addresses, starting at `firstHost` and wrapping around. @throws EnvironmentError if there are too few */
 const freeIn = (
   { first, last }: Range,
   taken: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * Podman serves Docker's API, but accepts some settings without applying them. This file has the requests that get the
- * same effect from both engines. It was measured against Podman 4.3.
+ * Workarounds for Podman, which serves Docker's API but silently ignores some settings. These functions have the same effect
+ * on both engines. Tested against Podman 4.3.
  */
 import { promisify } from 'node:util'
 import type { Container, ContainerCreateOptions, MountSettings } from 'dockerode'
@@ -10,8 +10,8 @@ export const isPodman = async (engine: Engine): Promise<boolean> =>
   (await describeEngine(engine)).product === 'Podman'
 
 /**
- * Creates a container with its volumes. Podman ignores `VolumeOptions`: a volume would have no labels, so that nothing
- * removes it, and would not be on its own device, so that disk faults miss it.
+ * Creates a container with its volumes. Podman ignores `VolumeOptions`, so we create its volumes explicitly. Otherwise they
+ * would have no labels for clean-up to find, and no device of their own for disk faults to hit.
  */
 export const createWithVolumes = async (
   engine: Engine,
@@ -39,7 +39,7 @@ const ensureVolume = async (engine: Engine, { Source, VolumeOptions }: MountSett
       DriverOpts: VolumeOptions?.DriverConfig?.Options ?? {},
     })
   } catch (error) {
-    // Two nodes that share a volume create it at the same time.
+    // Another node that shares this volume may have just created it.
     await engine
       .getVolume(Source)
       .inspect()
@@ -58,7 +58,7 @@ export interface Limits {
   readonly MemorySwap?: number
 }
 
-/** Limits a running container. Before 5.1, Podman lacks Docker's request. A restart lifts the limits. */
+/** Sets limits on a running container; a restart clears them. Before 5.1, Podman lacks Docker's update endpoint. */
 export const updateOnPodman = (engine: Engine, container: string, limits: Limits) =>
   post(engine, `containers/${container}/update`, {
     ...('CpuQuota' in limits && { cpu: { period: limits.CpuPeriod, quota: limits.CpuQuota } }),
@@ -73,7 +73,7 @@ export const createAgentOnPodman = async (
   const { CapAdd, CapDrop, Binds = [], DeviceCgroupRules = [] } = HostConfig
   const created = await post(engine, 'containers/create', {
     name,
-    // Podman's own API would look a short name up in other registries than Docker's API does.
+    // Pass the ID, because Podman's own API resolves short names against different registries than Docker's API.
     image: (await engine.getImage(Image!).inspect()).Id,
     command: Cmd,
     labels: Labels,

@@ -20,7 +20,7 @@ const patience = { timeout: 30_000 }
 const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
 describe('the processes of a docker cluster', () => {
-  it('say that they run, and use the processor', async () => {
+  it('are reported as running, with growing CPU time', async () => {
     const before = await measured('state', () => processes().state('n1'))
     expect(before.state).toBe('running')
     const used = async () => (await processes().state('n1')).cpuNs!
@@ -47,7 +47,7 @@ describe('the processes of a docker cluster', () => {
     await cluster.network!.clear()
   })
 
-  it('do nothing while paused and go on where they were', async () => {
+  it('use no CPU time while paused, and continue when resumed', async () => {
     await measured('pause', () => processes().pause(['n2']))
     const before = await processes().state('n2')
     await wait(200)
@@ -60,7 +60,7 @@ describe('the processes of a docker cluster', () => {
     await expect.poll(() => bytesOf(cluster, 'n2'), patience).toBeGreaterThan(counted)
   })
 
-  it('bear every verb in every state', async () => {
+  it('tolerate pause, resume, kill and start in any state', async () => {
     await processes().pause(['n3'])
     await processes().pause(['n3'])
     await processes().start(['n3'])
@@ -76,7 +76,7 @@ describe('the processes of a docker cluster', () => {
     expect((await processes().state('n3')).state).toBe('running')
   })
 
-  it('are killed when they do not end by themselves, and that is said', async () => {
+  it('are killed if they ignore the stop signal, and are reported as killed', async () => {
     // The first process of a container ignores SIGTERM unless it has a handler of its own.
     const [ending] = await processes().terminate(['n1'], 300)
     expect(ending).toMatchObject({ node: 'n1', by: 'killed' })
@@ -86,7 +86,7 @@ describe('the processes of a docker cluster', () => {
     await processes().start(['n1'])
   })
 
-  it('are listed, and stopped one by one', async () => {
+  it('can be listed, and stopped individually', async () => {
     const [counter, ...others] = await measured('list', () => processes().list('n2'))
     expect(others).toEqual([])
     expect(counter).toMatchObject({ command: expect.stringContaining('perl'), isStopped: false })
@@ -100,7 +100,7 @@ describe('the processes of a docker cluster', () => {
     await processes().signal([2 ** 22 - 1], 'SIGCONT')
   })
 
-  it('lose their data only when they do not run, and start with none', async () => {
+  it('can be wiped only while stopped, and then restart without data', async () => {
     await expect(processes().wipe(['n3'])).rejects.toThrow('n3 runs')
     const counted = await bytesOf(cluster, 'n3')
     await processes().kill(['n3'])
@@ -112,7 +112,7 @@ describe('the processes of a docker cluster', () => {
     expect(await processes().list('n3')).toHaveLength(1)
   })
 
-  it('keep their log over a kill', async () => {
+  it('keep their log across a kill', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'logs-'))
     await processes().kill(['n1'])
     await processes().start(['n1'])
@@ -126,7 +126,7 @@ describe('the processes of a docker cluster', () => {
     expect(starts.length).toBeGreaterThanOrEqual(2)
   })
 
-  it('are still in reach when the connection to the agent breaks', async () => {
+  it('can still be observed after the connection to the agent breaks', async () => {
     const engine = openEngine()
     const agent = engine.getContainer(`schism-${request.runId}-agent`)
     const { ExecIDs } = (await agent.inspect()) as unknown as { ExecIDs: string[] }
@@ -140,10 +140,10 @@ describe('the processes of a docker cluster', () => {
 })
 
 describe('a command in a node', () => {
-  it('gives its output', async () => {
+  it('returns its output', async () => {
     expect(await measured('exec', () => cluster.exec('n1', ['echo', 'a b']))).toBe('a b\n')
   })
-  it('fails with its words', async () => {
+  it('fails with its exit code and stderr', async () => {
     const command = cluster.exec('n1', ['sh', '-c', 'echo broken >&2; exit 3'])
     await expect(command).rejects.toThrow(/^n1: sh .* ended with 3: broken$/)
   })
@@ -155,7 +155,7 @@ describe('a command in a node', () => {
 })
 
 describe('a dead agent', () => {
-  it('is named, and does not hang the run', async () => {
+  it('is named in the error, and does not hang the run', async () => {
     const doomed = toyRequest({ nodes: 2 })
     const other = await dockerCluster.up(doomed)
     try {

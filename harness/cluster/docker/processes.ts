@@ -1,7 +1,7 @@
 /**
- * Kills, stops, restarts and freezes nodes through the engine, and reads from the kernel whether it worked. Faults
- * overlap, so all verbs may be repeated and combined in any order: a node that is in the wanted state, or dead, is left
- * as it is.
+ * Kills, stops, restarts and pauses nodes through the engine, and asks the kernel whether it worked. Faults overlap, so
+ * these operations may be repeated and combined in any order: each does nothing to a node that is already in the target
+ * state, and only `start` revives a dead node.
  */
 import type { Container } from 'dockerode'
 import { milliseconds, monotonicMs, realClock, sleep } from '../../clock.ts'
@@ -34,7 +34,7 @@ const findInData = async (engine: Engine, node: DockerNode, action: string): Pro
       Labels: { ...labels },
       HostConfig: {
         NetworkMode: 'none',
-        // Not at the node's own path, where its files could take the place of the helper's programs.
+        // Do not mount at the node's own path, where its files could shadow the helper's programs.
         Binds: [`${node.container}:/data:nocopy`],
         ReadonlyRootfs: true,
         CapDrop: ['ALL'],
@@ -62,7 +62,7 @@ const alreadySo = [304, 409]
 
 const FREEZE_TRIES = 5
 
-/** On a busy machine runc may give up on a group whose processes come and go; the next try continues from there. */
+/** On a busy machine, runc may fail to freeze a cgroup whose processes come and go. A retry continues where it left off. */
 const freeze = async (container: Container): Promise<void> => {
   for (let nth = 1; ; nth++)
     try {
@@ -112,7 +112,7 @@ export const nodeProcesses = (
     resume: (names) => onEach(names, resume),
     state: async (name) => {
       const pid = await pidOf(findNode(nodes, name))
-      // The engine knows the process; the kernel knows whether it lives, runs and works.
+      // The engine only supplies the pid. The kernel knows whether the process is alive or frozen, and its CPU time.
       const reading = pid > 0 ? await agent.observe(pid) : undefined
       if (reading === undefined || 'ZX'.includes(reading.state))
         return { state: 'gone', pid: undefined, cpuNs: undefined }
@@ -178,7 +178,7 @@ const start = async (engine: Engine, node: DockerNode, exits: ExitWatcher): Prom
   throw new EnvironmentError(`${node.name} ended as soon as it started: ${lines.join('; ')}`)
 }
 
-/** All processes in the pid namespace of this one: each node's container has its own. */
+/** Lists all processes in the PID namespace of `pid`. Each node's container has its own namespace. */
 export const processesBeside = async (
   agent: Agent,
   pid: number,

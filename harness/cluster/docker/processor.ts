@@ -1,6 +1,6 @@
 /**
- * The engine's processor, which may differ from the controller's, and the images that exist for it. Processors have
- * Docker's names, which are also Debian's: `amd64`, `arm64`.
+ * Chooses images for the engine's CPU architecture, which may differ from the controller's. Architectures use Docker's
+ * names, which are also Debian's: `amd64`, `arm64`.
  */
 import { EnvironmentError } from '../../errors.ts'
 import type { Image, ImageSource } from '../../plugin/container.ts'
@@ -18,7 +18,7 @@ export const findProcessor = async (engine: Engine): Promise<string> =>
 export const toCondaPlatform = (processor: string): string =>
   `linux-${{ amd64: '64', arm64: 'aarch64' }[processor] ?? processor}`
 
-/** What an image is made of on a processor; undefined if it does not exist there. */
+/** The source of an image for an architecture; undefined if the image is not available for it. */
 export const findSource = (image: Image, processor: string): ImageSource | undefined => {
   const { arm64, ...usual } = image
   if (processor !== 'arm64' || arm64 === undefined) return usual
@@ -31,8 +31,8 @@ export const listMissingVersions = (system: System, processor: string): readonly
   )
 
 /**
- * What the images of a run are made of: one for each member, and one for each version to which a fault may take a node.
- * @throws EnvironmentError that names the versions which exist, if an image does not
+ * Chooses the sources of a run's images: one per member, and one per version that a fault may switch a node to.
+ * @throws EnvironmentError if an image is not available for the architecture
  */
 export const chooseSources = (
   request: Pick<ClusterRequest, 'system' | 'systemName' | 'version' | 'image' | 'needs'>,
@@ -71,8 +71,8 @@ export const chooseSources = (
 }
 
 /**
- * Docker Desktop runs an image for another processor in an emulator (Rosetta or QEMU). Its programs then do not read
- * the time from the kernel's vDSO themselves, so a clock fault might do nothing.
+ * Docker Desktop emulates images of another architecture (with Rosetta or QEMU). Emulated programs do not read the time
+ * directly from the kernel's vDSO, so a clock fault might have no effect.
  * @throws EnvironmentError if an image is emulated and a fault needs clocks
  */
 export const checkEmulation = async (

@@ -8,14 +8,11 @@ import { withTempFolder } from './temp-folder.ts'
 const files = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
 const programs = files.filter((file) => /\.(pl|sh)$/.test(file))
 
-it.each(programs)(
-  '%s is correct Perl or shell, and says in its first line how it is called',
-  (file) => {
-    const [command, argv] = file.endsWith('.pl') ? ['perl', ['-c']] : ['sh', ['-n']]
-    execFileSync(command, [...argv, join(import.meta.dirname, file)], { stdio: 'pipe' })
-    expect(programCommand(file)[2]).toMatch(/^# /)
-  },
-)
+it.each(programs)('%s is valid Perl or shell, and starts with a comment', (file) => {
+  const [command, argv] = file.endsWith('.pl') ? ['perl', ['-c']] : ['sh', ['-n']]
+  execFileSync(command, [...argv, join(import.meta.dirname, file)], { stdio: 'pipe' })
+  expect(programCommand(file)[2]).toMatch(/^# /)
+})
 
 it("clocks are shifted in a container's processes only, also where the engine does not manage a hierarchy", () =>
   withTempFolder(async (root) => {
@@ -35,6 +32,6 @@ it("clocks are shifted in a container's processes only, also where the engine do
     ).toBe('7')
   }))
 
-it('programs stand in files, not in strings', () => {
+it('more than ten programs are found as .pl or .sh files', () => {
   expect(programs.length).toBeGreaterThan(10)
 })

@@ -9,16 +9,16 @@ import { join } from 'node:path'
 export const readProgram = (file: string): string =>
   readFileSync(join(import.meta.dirname, file), 'utf8')
 
-/** Perl programs as one text, with the functions that all of them share. */
+/** Concatenates Perl programs, and appends their shared functions. */
 export const readPerl = (...files: readonly string[]): string =>
   [...files, 'system-calls.pl'].map(readProgram).join('')
 
-/** The command that runs a program, whose text is one of the words. */
+/** The argv that runs a program, with its source passed inline. */
 export const programCommand = (
   file: string,
   args: readonly (string | number)[] = [],
 ): readonly string[] => {
-  // A shell takes the word behind the program for its name.
+  // `sh -c` uses the argument after the script as `$0`.
   const command = file.endsWith('.pl')
     ? ['perl', '-e', readPerl(file)]
     : ['sh', '-c', readProgram(file), file]

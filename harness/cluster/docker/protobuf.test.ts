@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { buildKitOutput } from './protobuf.ts'
 
-/** A field with a length: a text or another message. */
+/** Encodes a length-delimited field: a string or a nested message. */
 const field = (number: number, content: string | Buffer): Buffer => {
   const bytes = Buffer.from(content)
   return Buffer.concat([Buffer.from([number * 8 + 2, ...lengthOf(bytes.length)]), bytes])
@@ -9,7 +9,7 @@ const field = (number: number, content: string | Buffer): Buffer => {
 const lengthOf = (length: number): readonly number[] =>
   length < 128 ? [length] : [(length % 128) + 128, Math.floor(length / 128)]
 
-test('what steps print and why they fail is read from an event of BuildKit; all else is passed over', () => {
+test('only step output and errors are extracted from a BuildKit event', () => {
   const long = `${'x'.repeat(300)}\n`
   const stream = Buffer.from([3 * 8, 0x96, 0x01])
   const event = Buffer.concat([

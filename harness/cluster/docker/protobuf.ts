@@ -5,7 +5,7 @@ interface Field {
   readonly bytes: Buffer
 }
 
-/** The text in a `StatusResponse`: `logs[].msg` and `vertexes[].error`. */
+/** Extracts the text from a `StatusResponse`: `logs[].msg` and `vertexes[].error`. */
 export const buildKitOutput = (base64: string): string =>
   readFields(Buffer.from(base64, 'base64'))
     .flatMap(({ number, bytes }) => {
@@ -17,7 +17,7 @@ export const buildKitOutput = (base64: string): string =>
 
 const [VERTEXES, LOGS, MESSAGE, ERROR] = [1, 3, 4, 7]
 
-/** The fields of a message that have a length: texts, bytes and messages. */
+/** Returns the length-delimited fields of a message (strings, bytes and nested messages), and skips all others. */
 export const readFields = (message: Buffer): readonly Field[] => {
   const found: Field[] = []
   let at = 0

@@ -1,12 +1,10 @@
-/**
- * Pulls images. The time-out is on silence, so that a slow registry succeeds and an unreachable one costs no minutes.
- */
+/** Pulls images. It uses an idle timeout, so a slow registry succeeds and an unreachable one fails quickly. */
 import { findCredentials, registryOf } from './credentials.ts'
 import { attempt, type Engine } from './engine.ts'
 
 const silenceMs = 10_000
 
-/** @throws EnvironmentError when nothing comes for 10 s, or the registry refuses */
+/** @throws EnvironmentError if there is no progress for 10 s, or the registry refuses */
 export const pullImage = async (
   engine: Engine,
   reference: string,

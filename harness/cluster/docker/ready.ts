@@ -1,6 +1,6 @@
 /**
- * Waits until the system serves. The system itself says whether it does. A node whose process ended ends the wait at
- * once, because nothing would start it again. A failure names the nodes at fault and quotes their logs.
+ * Polls the system's own readiness check until it passes. Fails early if a node's process exits, because nothing would
+ * restart it. The error names the suspect nodes and quotes their logs.
  */
 import { findLoggedError } from '../../../checkers/shared/log-patterns.ts'
 import { milliseconds, realClock, sleep } from '../../clock.ts'
@@ -11,29 +11,29 @@ import { lastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
 const POLL_MS = 50
-/** How often the nodes' processes are looked at. */
+/** How often to check whether a node has exited. */
 const INSPECTION_MS = 1000
 
 interface ReadyRequest {
   readonly systemName: string
   readonly nodes: readonly DockerNode[]
-  /** They may end when their work is done. */
+  /** Helpers may exit when their work is done. */
   readonly helpers?: readonly DockerNode[]
-  /** Whether the system has never served yet. */
+  /** Whether this is the first start, so the system has never been ready. */
   readonly isStart?: boolean
   readonly askedNodes?: AskedNodes
   readonly deadlineMs: number
   readonly signal: AbortSignal
-  /** Resolves when the system serves; throws the reason while it does not. */
+  /** The readiness check: resolves if the system is ready, and otherwise throws the reason. */
   readonly ask: (signal: AbortSignal) => Promise<void>
 }
 
 /**
- * Notes whose addresses are asked for. A check that hangs, or fails with "fetch failed", names no node; the nodes that it
- * asked last are then the best guess.
+ * Records which nodes' endpoints the readiness check looks up. A check that hangs, or fails with "fetch failed", names no
+ * node, so the nodes that it contacted last are the best guess.
  */
 export class AskedNodes {
-  /** Those that were asked for in one go. */
+  /** The nodes in the latest synchronous batch of look-ups. */
   last = new Set<string>()
   private isAsking = false
 
@@ -53,13 +53,13 @@ export class AskedNodes {
   }
 }
 
-/** @throws NotReady; UsageError or BrokenClient if the system says that it will never serve */
+/** @throws NotReady; UsageError or BrokenClient if the check reports that the system will never be ready */
 export const awaitReady = async (request: ReadyRequest): Promise<void> => {
   const { deadlineMs, signal, isStart } = request
   const over = new AbortController()
   const either = AbortSignal.any([signal, over.signal])
   const cancelDeadline = realClock().after(milliseconds(deadlineMs), () => over.abort())
-  // The inspections run beside the questions, because a question to a dead node may hang until the deadline.
+  // Watch for exits concurrently, because a check against a dead node may hang until the deadline.
   const asking = askUntil(request, either)
   const inspecting = inspectUntil(request, either).then(() => asking)
   const failure = await Promise.race([asking, inspecting]).finally(() => {
@@ -71,11 +71,11 @@ export const awaitReady = async (request: ReadyRequest): Promise<void> => {
     await failIfOneEnded(request)
     throw await explainFailure(request, failure)
   }
-  // A node that no check asks, such as a worker, may have ended while the others serve.
+  // A node that the check never contacts, such as a worker, may have exited even though the check passes.
   if (isStart) await failIfOneEnded({ ...request, helpers: [] })
 }
 
-/** @returns why the system does not serve when the signal aborts; undefined as soon as it does */
+/** @returns undefined as soon as the system is ready, or the last failure once the signal aborts */
 const askUntil = async (
   { ask, askedNodes }: ReadyRequest,
   signal: AbortSignal,
@@ -84,7 +84,7 @@ const askUntil = async (
   while (!signal.aborted) {
     const reason = await askOnce(ask, signal)
     if (reason === undefined) return undefined
-    // The deadline interrupts the last question, whose answer would hide the real reason.
+    // The deadline interrupted this check, so its error would hide the real reason.
     if (signal.aborted) break
     failure = { reason, asked: askedNodes?.last }
     await sleep(realClock(), milliseconds(POLL_MS), signal)
@@ -100,7 +100,7 @@ const inspectUntil = async (request: ReadyRequest, signal: AbortSignal): Promise
   }
 }
 
-/** A helper is only to blame if it has failed, and the system has not served without it. */
+/** Throws if a node has exited. A helper counts only during the first start, and only with a nonzero exit code. */
 const failIfOneEnded = async (request: ReadyRequest): Promise<void> => {
   const { nodes, helpers = [], isStart, systemName } = request
   const states = await Promise.all(
@@ -117,7 +117,7 @@ const failIfOneEnded = async (request: ReadyRequest): Promise<void> => {
   throw new NotReady(`${systemName} is not ready: ${reason}`, reason, log)
 }
 
-/** Quotes the nodes that the reason names, or else those that were asked last, or else all. */
+/** Quotes the logs of the nodes that the reason mentions, or else of those contacted last, or else of all nodes. */
 const explainFailure = async (
   { nodes, helpers = [], systemName, deadlineMs }: ReadyRequest,
   { reason, asked }: Failure,
@@ -136,15 +136,15 @@ const explainFailure = async (
 
 interface Failure {
   readonly reason: string
-  /** The nodes that the check had asked last. */
+  /** The nodes that the check contacted last. */
   readonly asked: ReadonlySet<string> | undefined
 }
 
 const NO_ANSWER = 'it did not answer'
 
 /**
- * Returns why the system does not serve, or undefined when it does; at the latest when the signal aborts.
- * @throws UsageError, BrokenClient when it never will
+ * Runs the check once. Returns undefined if the system is ready, and otherwise the reason. Returns early on abort.
+ * @throws UsageError or BrokenClient if the system will never be ready
  */
 const askOnce = (ask: ReadyRequest['ask'], signal: AbortSignal): Promise<string | undefined> =>
   new Promise((resolve, reject) => {
@@ -168,12 +168,12 @@ const describeError = (error: unknown): string => {
   return message.includes(cause) ? message : `${message}: ${cause}`
 }
 
-/** The lines that the nodes at fault share, and the fewest that each of them gets. */
+/** How many log lines to quote: the total for all suspect nodes, and the minimum per node. */
 const QUOTED = { inAll: 20, each: 3 }
-/** An error is looked for in so many lines, because a long stack trace may follow it. */
+/** How many lines to search for an error. A long stack trace may follow it. */
 const SEARCHED = 200
 
-/** The last lines of each node, each after its name. If its log has an error before them, that comes first. */
+/** Quotes each node's last log lines, prefixed with its name. An error from earlier in the log is quoted first. */
 export const quoteLogs = async (nodes: readonly DockerNode[]): Promise<readonly string[]> => {
   const count = Math.max(QUOTED.each, Math.floor(QUOTED.inAll / nodes.length))
   const quotes = await Promise.all(

@@ -1,6 +1,6 @@
 /**
- * Removes what runs created, found by its labels alone, so that it also works for a run whose controller is dead.
- * Things that are already gone, or being removed by another process, count as removed.
+ * Removes the containers, networks and volumes of runs. It finds them by label alone, so it also works when their controller
+ * is dead. A resource that is already gone, or that another process is removing, counts as removed.
  */
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
@@ -32,13 +32,13 @@ export interface CleanOptions {
   readonly startMs?: number
 }
 
-/** Removes what dead controllers left; never what this process uses. */
+/** Removes what dead controllers left behind. Never touches the runs of this process. */
 export const clean = async (
   engine: Engine,
   { all, kept = false, startMs }: CleanOptions,
 ): Promise<Omit<CleanReport, 'images'>> => {
   const engines = [engine, ...openOtherEngines().map((other) => other.engine)]
-  // An engine that does not answer is reported below. It may have the live agent of any run.
+  // An unreachable engine may host the live agent of any run, so assume none is abandoned. The error is reported below.
   const dead = await Promise.all(engines.map(listOwned))
     .then((lists) => findAbandonedRuns(lists.flat(), startMs))
     .catch(() => new Set<string>())
@@ -70,7 +70,7 @@ const listOwned = async (engine: Engine): Promise<readonly Owned[]> => {
   return lists.flat().map((thing) => ({ ...thing, engine }))
 }
 
-/** The other hosts come first: only this one can remove an overlay network, and only when no container is in it. */
+/** Cleans the other hosts first, because only this host can remove an overlay network, and only once it is empty. */
 export const removeOnAllHosts = async (
   own: Engine,
   select: (labels: Labels) => boolean,
@@ -95,7 +95,7 @@ export const removeOnAllHosts = async (
 const passesMax = 5
 const betweenPassesMs = 200
 
-/** Looks again until nothing is left: the engine may still create containers for a controller that was just killed. */
+/** Repeats until nothing is left, because the engine may still be creating containers for a controller that was just killed. */
 const removeUntilNone = async (
   engine: Engine,
   select: (labels: Labels) => boolean,
@@ -104,7 +104,7 @@ const removeUntilNone = async (
   const total = { containers: [] as string[], networks: [] as string[], volumes: [] as string[] }
   for (let pass = 1; ; pass++) {
     const removed = await removeLabelled(engine, select, except).catch((error: unknown) => {
-      // A network cannot be removed while a container joins it: only the last failure counts.
+      // A network cannot be removed while a container is joining it, so only a failure in the last pass counts.
       if (pass === passesMax) throw error
       return undefined
     })
@@ -124,19 +124,19 @@ export interface Removed {
 
 interface LabelledThing extends Omit<Owned, 'engine'> {
   readonly name: string
-  /** Runs before any of the things is removed. */
+  /** Runs before any resource is removed. */
   prepare?(): Promise<unknown>
   remove(): Promise<unknown>
 }
 
-/** The time for thawing file systems, after which the removal is tried anyway; ms. */
+/** The timeout for thawing file systems. After it, removal is tried anyway. */
 const PREPARE_MS = 30_000
 
 /** Not found; conflict: "removal is already in progress". */
 const goneAlready = [404, 409]
 
 /**
- * Removes the things whose labels `select` chooses: containers first, because they use the others.
+ * Removes the resources whose labels match `select`. Containers go first, because they use the networks and volumes.
  * @throws EnvironmentError naming what could not be removed, after trying everything
  */
 export const removeLabelled = async (
@@ -150,7 +150,7 @@ export const removeLabelled = async (
     const prepare = () => Promise.all(chosen.map((thing) => thing.prepare?.()))
     await succeeds(withDeadline(realClock(), PREPARE_MS, prepare, () => new Error('too slow')))
     const first = await Promise.all(chosen.map((thing) => succeeds(thing.remove())))
-    // Podman removes a holder only after the container that has joined it.
+    // Retry once: Podman cannot remove a holder until the container that shares its network is gone.
     const results = await Promise.allSettled(chosen.map((thing, n) => first[n] || thing.remove()))
     for (const result of results)
       if (result.status === 'rejected') problems.push(messageOf(result.reason))
@@ -245,7 +245,7 @@ const thawFromHelper = async (
   labels: Labels,
 ): Promise<void> => {
   const { Mounts } = await engine.getContainer(id).inspect()
-  // Not at the node's own paths, where its files could take the place of the helper's programs.
+  // Do not mount at the node's own paths, where its files could shadow the helper's programs.
   const binds = Mounts.filter(({ Type }) => Type === 'volume').map(
     ({ Name }, nth) => `${Name}:${mountPointOf(jailOf(String(nth)))}:nocopy`,
   )

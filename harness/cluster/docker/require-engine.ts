@@ -13,7 +13,7 @@ export const requireEngine = async (): Promise<void> => {
   if (reason !== undefined) throw new EnvironmentError(reason)
 }
 
-/** For work that injects no faults here, such as making images. Starts no container. @throws EnvironmentError with the fix */
+/** A lighter check for work without faults, such as building images. Starts no container. @throws EnvironmentError with the fix */
 export const requireAnsweringEngine = async (): Promise<void> => {
   await describeEngine(openEngine())
 }

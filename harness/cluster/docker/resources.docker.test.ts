@@ -3,7 +3,7 @@ import type { RunningCluster } from '../cluster.ts'
 import { dockerCluster } from './docker.ts'
 import { measured, toyRequest, toySystem } from './testing/toy-cluster.ts'
 
-/** Uses as much processor time as it gets, opens a file for each line it is sent, and runs as nobody. */
+/** Burns as much CPU time as it gets, and opens a file whenever /tmp/open appears. Runs as the user nobody. */
 const greedy = [
   '$| = 1; print "start\\n"; my @open;',
   'while (1) {',
@@ -37,8 +37,8 @@ const share = async (node: string): Promise<number> => {
   return (after - before) / 1e6 / (performance.now() - begun)
 }
 
-describe('processor time', () => {
-  it('is limited to a share, counted by the kernel, over a restart, and lifted', async () => {
+describe('a CPU limit', () => {
+  it('throttles the node, survives a restart, and can be lifted', async () => {
     expect(await resources().cpu('n1')).toEqual({ throttled: 0 })
     await expect.poll(() => share('n1'), { timeout: 30_000 }).toBeGreaterThan(0.11)
     await measured('limit cpu', () => resources().limitCpu({ n1: 0.05 }))
@@ -60,7 +60,7 @@ describe('processor time', () => {
 })
 
 describe('memory', () => {
-  it('is limited, and a limit below what is needed is refused', async () => {
+  it('can be limited, is measured, and the limit can be lifted', async () => {
     const before = await resources().memory('n1')
     expect(before!.limit).toBeUndefined()
     expect(before!.needed).toBeLessThanOrEqual(before!.used)
@@ -74,12 +74,12 @@ describe('memory', () => {
     expect((await resources().memory('n1'))!.limit).toBeUndefined()
   })
 
-  it('that is exhausted brings the kernel to kill the node, which starts again without a limit', async () => {
+  it('exhaustion makes the kernel kill the node, which can restart without a limit', async () => {
     const { pid } = await cluster.processes!.state('n2')
     await resources().limitMemory({ n2: (await resources().memory('n2'))!.needed + 2 * MB })
     expect(await resources().wasOutOfMemory('n2')).toBe(false)
     await measured('exhaust memory', () => resources().exhaustMemory(['n2']))
-    // The engine hears of it a moment after the process has ended.
+    // The engine learns of the OOM kill shortly after the process has exited.
     await expect.poll(() => resources().wasOutOfMemory('n2'), { timeout: 30_000 }).toBe(true)
     expect((await cluster.processes!.state('n2')).state).toBe('gone')
     expect(await resources().memory('n2')).toBeUndefined()
@@ -94,7 +94,7 @@ describe('memory', () => {
 })
 
 describe('open files', () => {
-  /** Tells the node to open a file, and says how many it has open then. */
+  /** Tells the node to open a file, and returns how many it has open afterwards. */
   const opened = async (): Promise<number> => {
     await cluster.exec('n1', ['touch', '/tmp/open'])
     const look = ['sh', '-c', 'ls /tmp/open 2>/dev/null || echo done']
@@ -102,7 +102,7 @@ describe('open files', () => {
     return (await resources().fds('n1'))!.open
   }
 
-  it('of another user’s process are limited to what it has and a few more, and lifted', async () => {
+  it('of another user’s process can be capped just above their current number, and the cap lifted', async () => {
     const before = (await resources().fds('n1'))!
     expect(before.limit).toBeGreaterThan(before.open + 100)
     const open = await opened()

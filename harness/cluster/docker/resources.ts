@@ -1,9 +1,9 @@
 /**
- * Limits what nodes get. Processor time and memory are limited through the engine, so that a restart keeps the limits;
- * their effect is read from the kernel's control groups. Open files are limited for each running process.
+ * Limits the CPU time, memory and open files of nodes. CPU and memory limits go through the engine, so they survive a
+ * restart; their effect is read from cgroups. Open files are limited per running process.
  *
- * A node runs out of memory by files in its own memory file system: they count as the node's memory and belong to no
- * process, so the kernel has to kill one of the tested system's.
+ * To make a node run out of memory, we fill its /dev/shm. That file counts against the node's memory but belongs to no
+ * process, so the OOM killer has to pick a process of the system under test.
  */
 
 import { EnvironmentError } from '../../errors.ts'
@@ -23,7 +23,7 @@ const PERIOD_US = 100_000
 const LONG_PERIOD_US = 1_000_000
 const LEAST_QUOTA_US = 1_000
 
-/** Stands for no limit, because the engine cannot remove a limit of memory: more than any machine has. */
+/** Stands for "no limit", because the engine cannot remove a memory limit. It is more than any machine has. */
 export const UNLIMITED_BYTES = 8 * 2 ** 40
 const LEAST_BYTES = 6 * 2 ** 20
 
@@ -98,8 +98,8 @@ export const nodeResources = (
 const KILLED_EXIT_CODE = 137
 
 /**
- * Tells whether the kernel has ended a node's last run for lack of memory. Docker reports that, but Podman may miss it. There
- * it is concluded: the node had a limit, it was killed, and the kernel's count of such kills has risen.
+ * Detects whether the OOM killer ended a node's last process. Docker reports this, but Podman may miss it. On Podman we
+ * infer it: the node had a memory limit, it died of SIGKILL, and the kernel's `oom_kill` counter has risen.
  */
 const watchOomKills = (engine: Engine, agent: Agent) => {
   let limited: readonly string[] = []
@@ -121,10 +121,10 @@ const watchOomKills = (engine: Engine, agent: Agent) => {
   }
 }
 
-/** The numbers in files of control groups: `cpu.stat nr_throttled`, or `cpu.max` alone; `max` is absent. */
+/** Values from cgroup files, with keys such as `cpu.stat nr_throttled` or `memory.max`. A value of `max` is omitted. */
 type Readings = ReadonlyMap<string, number>
 
-/** Reads lines `CONTROLLER FILE LINE`: the last number of each by the words before it. */
+/** Parses lines `CONTROLLER FILE LINE`. For example, `cpu cpu.stat nr_throttled 3` gives `cpu.stat nr_throttled` → 3. */
 export const parseReadings = (text: string): Readings =>
   new Map(
     text.split('\n').flatMap((line) => {
@@ -138,7 +138,7 @@ const cpuFiles = [
   ...['unified/cpu.max', 'unified/cpu.stat'],
 ]
 
-/** Quota and period are numbers alone in version 1, and stand in one line in version 2. */
+/** cgroup v1 has separate files for the quota and the period; v2 has both on one line of `cpu.max`. */
 export const cpuUse = (read: Readings): CpuUse => {
   const throttled = read.get('cpu.stat nr_throttled') ?? 0
   const line = [...read.keys()].find((key) => /^cpu\.max \d+$/.test(key))
@@ -168,11 +168,11 @@ const memoryUse = (read: Readings): MemoryUse => {
   }
 }
 
-/** From the node's own root, where no link leads to the host. A frozen node could not run a command of its own. */
+/** Runs in the agent, because a frozen node cannot run commands. The chroot keeps symlinks from leading to the host. */
 const removeBallast = (agent: Agent, pid: number): Promise<string> =>
   agent.run(['perl', '-e', 'chroot shift and unlink shift', `/proc/${pid}/root`, BALLAST])
 
-/** Fills the node's memory file system. The command may end with the node (137), or when that file system is full. */
+/** Fills the node's /dev/shm. The command ends when it is killed with the node (137), or when /dev/shm is full. */
 const exhaust = async (engine: Engine, node: DockerNode): Promise<void> => {
   const argv = ['dd', 'if=/dev/zero', `of=${BALLAST}`, 'bs=64k']
   const { exitCode, errors } = await runCommand(engine, node.container, argv)
@@ -180,7 +180,7 @@ const exhaust = async (engine: Engine, node: DockerNode): Promise<void> => {
     throw new EnvironmentError(`${node.name}: its image has no dd to fill memory with: ${errors}`)
 }
 
-/** How a shell that runs as a process' own user reads and limits its open files. */
+/** The argv that runs a script as the owner of a process, who may read and limit its open files. */
 const asOwner = (pid: number, script: string): readonly string[] => [
   'sh',
   '-c',

@@ -1,4 +1,4 @@
-/** What a run can do with its containers once they have started. */
+/** Assembles the `RunningCluster`, with all its capabilities, from containers that have started. */
 
 import { milliseconds, monotonicMs, realClock, sleep, wallTime } from '../../clock.ts'
 import { EnvironmentError } from '../../errors.ts'
@@ -33,12 +33,12 @@ import { closingForwards } from './tunnel/processes.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
 import { nodeVersions } from './versions.ts'
 
-/** How long the system may take to name its leaders. */
+/** The timeout for asking the system for its leaders. */
 const primariesTimeoutMs = 2000
 
 interface Parts {
   readonly hosts: readonly { readonly engine: Engine; readonly agent: Agent }[]
-  /** Removes everything of the run. */
+  /** Removes everything that the run created. */
   readonly remove: () => Promise<unknown>
   /** Keeps later runs from removing it as a leftover. */
   readonly markAsKept: () => Promise<unknown>
@@ -57,7 +57,7 @@ interface Parts {
   readonly tunnel?: OpenTunnel
 }
 
-/** Makes a capability for each host, over those of the nodes that are there. */
+/** Creates one capability per host, for the nodes on that host. */
 const onHosts = <T>(
   hosts: Parts['hosts'],
   nodes: readonly DockerNode[],
@@ -172,7 +172,7 @@ const accessOf = (
     tunnel,
   })
 
-/** The two ways in which a run leaves its cluster. */
+/** A run either keeps its cluster or removes it. Both close the connections to it. */
 const endingsOf = (
   { hosts, peers, request, markAsKept, remove, tunnel }: Parts,
   nodes: readonly DockerNode[],
@@ -223,7 +223,7 @@ const outputOf = (
   },
 })
 
-/** In a container, both files describe the whole machine. */
+/** Even inside a container, both files describe the whole machine. */
 const readLoad = async ({ agent }: { readonly agent: Agent }): Promise<number> => {
   const text = await agent.run(['cat', '/proc/loadavg', '/proc/stat'])
   return Number.parseFloat(text) / (text.match(/^cpu\d/gm)?.length ?? 1)

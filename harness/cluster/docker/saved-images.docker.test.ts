@@ -8,7 +8,7 @@ import { openEngine } from './engine.ts'
 import { finished } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
-test('a saved image comes back after the engine has lost it', async () => {
+test('a saved image can be restored after it was removed from the engine', async () => {
   vi.stubEnv('XDG_CACHE_HOME', mkdtempSync(join(tmpdir(), 'schism-cache-')))
   onTestFinished(() => void vi.unstubAllEnvs())
   const engine = openEngine()

@@ -31,7 +31,7 @@ export const saveImage = async (engine: Engine, image: string): Promise<string> 
   }
 }
 
-/** Gives the engine a saved image, if there is one. @throws EnvironmentError if the file is damaged */
+/** Loads a saved image into the engine, if there is one. @throws EnvironmentError if the file is damaged */
 export const restoreImage = async (engine: Engine, image: string): Promise<void> => {
   const file = fileOf(image)
   if (!existsSync(file)) return

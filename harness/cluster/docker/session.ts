@@ -1,6 +1,6 @@
 /**
- * Serves the secrets of a build (`RUN --mount=type=secret`) and the credentials for the images that it pulls. They are
- * not sent with the build: BuildKit asks for each, by gRPC over a connection that is opened before.
+ * Serves a build's secrets (`RUN --mount=type=secret`) and registry credentials. They are not sent with the build request:
+ * BuildKit fetches each one by gRPC, over a session that we open first.
  */
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
@@ -15,7 +15,7 @@ export interface Session {
   close(): void
 }
 
-/** Answers BuildKit's questions until it is closed. @returns undefined if the engine has no sessions, and the build no secrets */
+/** Serves BuildKit's requests until closed. @returns undefined if the engine lacks sessions and the build has no secrets */
 export const openSession = async (
   engine: Engine,
   secrets: Readonly<Record<string, string>> | undefined,
@@ -74,7 +74,7 @@ const credentialsFor = async (engine: Engine, registry: string): Promise<Buffer>
 /** `status: SERVING`. */
 const serving = Buffer.from([0x08, 0x01])
 
-/** A method whose messages stay bytes. */
+/** Defines a gRPC method that passes its messages as raw bytes. */
 const methodOf = (path: string) => {
   const same = (bytes: Buffer): Buffer => bytes
   return {
@@ -102,7 +102,7 @@ const dial = (engine: Engine, id: string): Promise<Duplex> =>
     )
   })
 
-/** A field of a message that holds a text. */
+/** Encodes a string as a protobuf field. */
 const asField = (number: number, text: string): Buffer => {
   const bytes = Buffer.from(text)
   const length: number[] = []

@@ -22,7 +22,7 @@ test('a pause also stops a process that was forked meanwhile', async () => {
   expect(listRunning()).toEqual([1, 2, 3])
 })
 
-test('the end of a pause leaves a process stopped that another fault has stopped', async () => {
+test('resuming a node does not continue a process that another fault has stopped', async () => {
   const { freezer, listRunning } = setUp()
   await freezer.signal([2], 'SIGSTOP')
   await freezer.pause(['n1'])

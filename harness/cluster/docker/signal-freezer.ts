@@ -1,6 +1,6 @@
 /**
- * Freezes nodes with SIGSTOP, where containers have no freezer of their own. A fault may also stop single processes, so
- * the two are kept apart as with the kernel's freezer: neither ends the other.
+ * Pauses nodes with SIGSTOP on engines without a cgroup freezer. Another fault may also stop single processes with SIGSTOP.
+ * The two are tracked separately, so that healing one does not undo the other, just as with the real freezer.
  */
 import { milliseconds, realClock, sleep } from '../../clock.ts'
 import { EnvironmentError } from '../../errors.ts'
@@ -13,12 +13,12 @@ export interface Kernel {
   signal(pids: readonly number[], signal: 'SIGSTOP' | 'SIGCONT'): Promise<void>
 }
 
-/** A process may fork before it stops, and one that waits for its disk stops only afterwards. */
+/** Pausing takes several rounds: a process may fork before it stops, and one that is blocked on disk I/O stops late. */
 const ROUNDS = 100
 const BETWEEN_ROUNDS_MS = 10
 
 export class SignalFreezer {
-  /** Frozen node → whether each of its processes goes on when the node does. */
+  /** Paused node → pid → whether to continue that process when the node resumes. */
   private readonly frozen = new Map<string, Map<number, boolean>>()
   private readonly inTurn = oneAtATime()
 
@@ -37,7 +37,7 @@ export class SignalFreezer {
     return this.frozen.get(node)?.has(pid) ?? false
   }
 
-  /** A process that is only frozen does not count as stopped. */
+  /** Lists a node's processes. One that is stopped only because its node is paused is not reported as stopped. */
   list(node: string): Promise<readonly NodeProcess[]> {
     const list = async () =>
       (await this.kernel.list(node)).map((one) =>

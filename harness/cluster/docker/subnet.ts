@@ -84,7 +84,7 @@ export const takenSubnets = (cidrs: readonly string[]): Set<number> => {
   return taken
 }
 
-/** A random free one; undefined when all are taken. `pick(n)` gives a whole number below n. */
+/** Picks a random free subnet; undefined if all are taken. `pick(n)` returns an integer below n. */
 export const chooseSubnet = (
   taken: ReadonlySet<number>,
   pick: (below: number) => number,
@@ -121,7 +121,7 @@ const hostAddresses = (): readonly string[] =>
     (addresses ?? []).flatMap(({ cidr }) => (cidr === null ? [] : [cidr])),
   )
 
-/** Makes the network as it is described. @throws what the engine says */
+/** Creates the network for a subnet. @throws the engine's error, unchanged */
 export const createNetwork = (engine: Engine, subnet: Subnet, labels: Labels) =>
   engine.createNetwork({
     Name: subnet.name,

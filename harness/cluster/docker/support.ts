@@ -1,7 +1,6 @@
 /**
- * Reports what this machine's engine and kernel can do, quickly: for `schism list`, hunts and the check before each
- * run. What only a container can show is tried in one, if the agent's image is built. `schism doctor` looks closer
- * (examine.ts).
+ * A quick check of what this machine's engine and kernel can do, for `schism list`, hunts and the start of each run.
+ * Abilities are tested in a container, if the agent's image is built. `schism doctor` checks more thoroughly (examine.ts).
  */
 import { randomUUID } from 'node:crypto'
 import { EnvironmentError } from '../../errors.ts'
@@ -70,7 +69,7 @@ const tryAbilities = async (
   image: string,
   info: EngineInfo,
 ): Promise<readonly Support[]> => {
-  // Not the process id, which is the same for schisms in different containers.
+  // A PID would not be unique, because schism processes in different containers can have the same one.
   const name = `schism-doctor-${randomUUID()}-agent`
   const labels = labelsOfRun('doctor')
   const start = (kind: Storage) =>
@@ -83,7 +82,7 @@ const tryAbilities = async (
     )
   let agent: Agent | undefined
   try {
-    // The engine may refuse only what disk faults need.
+    // The engine may reject just the privileges for disk faults, so retry without them.
     agent = await start('own').catch(async () => {
       await remove()
       return start('visible')
@@ -98,7 +97,7 @@ const tryAbilities = async (
     )
   } catch (error) {
     if (!(error instanceof EnvironmentError)) throw error
-    // An overloaded engine does not answer in time, whatever its kernel can do.
+    // The agent started but timed out. That suggests an overloaded engine, not a missing kernel feature.
     if (agent !== undefined) return [{ name: 'agent', state: 'missing', says: error.message }]
     // The engine refuses the container itself, most often because of a capability.
     return [{ name: 'capabilities', state: 'missing', says: error.message }]

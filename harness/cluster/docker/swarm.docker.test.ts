@@ -35,7 +35,7 @@ describe.skipIf(process.getuid?.() !== 0)('a cluster on two hosts', () => {
     expect(await listOther()).toEqual(['agent', 'n2', 'n2-net'])
   })
 
-  test('is cut between the hosts, and from the clients', async () => {
+  test('can be partitioned between the hosts, and from the clients', async () => {
     const network = cluster.network!
     const findDropped = async () =>
       (await network.probe()).flatMap(({ from, to, outcome }) =>
@@ -49,7 +49,7 @@ describe.skipIf(process.getuid?.() !== 0)('a cluster on two hosts', () => {
     await network.clear()
   })
 
-  test('has clocks, processes and disks that fail on the other host', async () => {
+  test('supports clock, process and disk faults on the other host', async () => {
     const { clocks, processes, disks } = cluster as Required<RunningCluster>
     await clocks.set(['n2'], { kind: 'jump', ms: 60_000 })
     const read = await clocks.read(['n1', 'n2'])
@@ -66,7 +66,7 @@ describe.skipIf(process.getuid?.() !== 0)('a cluster on two hosts', () => {
     expect((await processes.state('n3')).state).toBe('running')
   })
 
-  test('leaves nothing on either', async () => {
+  test('leaves nothing on either host', async () => {
     await cluster.down()
     expect([await listOther(), await leftOf(request.runId)]).toEqual([[], []])
   })

@@ -1,7 +1,8 @@
 /**
- * One cluster across several hosts. `SCHISM_ENGINES` names the Docker engines of the other hosts, which must be in a Swarm that
- * this machine's engine manages. The nodes are spread over all engines and joined by an overlay network. Each host has its own
- * agent, which applies the faults of its nodes. No host has an address in that network, so clients use the tunnel.
+ * Runs one cluster across several hosts. `SCHISM_ENGINES` names the Docker engines of the other hosts, which must be in a
+ * Swarm that this machine's engine manages. The nodes are spread over all engines and joined by an overlay network. Each
+ * host has its own agent, which injects faults into its nodes. No host has an address in the overlay network, so clients use
+ * the tunnel.
  */
 import { EnvironmentError, messageOf, UsageError } from '../../errors.ts'
 import { imageId } from './base-image.ts'

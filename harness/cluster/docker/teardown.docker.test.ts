@@ -1,4 +1,4 @@
-/** Nodes, clients and stores that must cost a run neither its verdict nor its clean-up. */
+/** Tests that a misbehaving node, client or result store cannot prevent a run's verdict or its clean-up. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,7 +29,7 @@ const runForgetful = async (store: string, close: string, ...more: readonly stri
   return { exitCode, all, left: await leftOf(id) }
 }
 
-test('a client that never finishes closing', async () => {
+test('a client that never finishes closing prevents neither the verdict nor the clean-up', async () => {
   expect(await runForgetful('stuck', 'new Promise(() => {})', '--time-limit', '1')).toMatchObject({
     exitCode: 1,
     all: expect.stringContaining('closing the clients did not end'),
@@ -37,27 +37,34 @@ test('a client that never finishes closing', async () => {
   })
 })
 
-test.runIf(process.getuid?.() === 0)('a store that is full', async () => {
-  const store = join(cwd, 'full')
-  mkdirSync(store)
-  await execa('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', store])
-  try {
-    const ended = await runForgetful(
-      'full',
-      'Promise.resolve()',
-      '--time-limit',
-      '60',
-      '--rate',
-      '500',
-    )
-    // What was written until then already shows the violation.
-    expect(ended).toMatchObject({ exitCode: 1, all: expect.stringMatching(/full|space/), left: [] })
-  } finally {
-    await execa('umount', [store])
-  }
-})
+test.runIf(process.getuid?.() === 0)(
+  'a full store prevents neither verdict nor clean-up',
+  async () => {
+    const store = join(cwd, 'full')
+    mkdirSync(store)
+    await execa('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', store])
+    try {
+      const ended = await runForgetful(
+        'full',
+        'Promise.resolve()',
+        '--time-limit',
+        '60',
+        '--rate',
+        '500',
+      )
+      // What was written until then already shows the violation.
+      expect(ended).toMatchObject({
+        exitCode: 1,
+        all: expect.stringMatching(/full|space/),
+        left: [],
+      })
+    } finally {
+      await execa('umount', [store])
+    }
+  },
+)
 
-test('a node that prints without measure has the end of its log saved', async () => {
+test('only the end of the log is saved if a node floods it', async () => {
   const flood = `print 'x' x 9999, "\\n" for 1 .. 10_000; print "the end\\n"; close STDOUT; mkdir '/done'; sleep 600`
   const system = toySystem({
     spec: () => ({ argv: ['perl', '-e', flood] }),

@@ -17,7 +17,7 @@ describe('a temporary folder', () => {
     expect(await readdir(tmpdir())).not.toContain(folder.split('/').at(-1))
   })
 
-  it('is cleaned when its process is dead, and kept while it lives', async () => {
+  it('is removed if its process is dead, and kept if it may be alive', async () => {
     await withTempFolder(async (own) => {
       const left = join(
         tmpdir(),

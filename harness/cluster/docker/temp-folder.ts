@@ -1,4 +1,4 @@
-/** Temporary folders that name their owner, so that `schism clean` can remove those of killed processes only. */
+/** Temporary folders are named after their process, so that `schism clean` removes only those of dead processes. */
 import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ const prefix = 'schism-'
 export const makeTempFolder = (): Promise<string> =>
   mkdtemp(join(tmpdir(), `${prefix}${ownController().replaceAll(':', '-')}-`))
 
-/** Gives a new folder to `use` and removes it afterwards, whatever happened. */
+/** Passes a new folder to `use`, and removes it afterwards, even after an error. */
 export const withTempFolder = async <T>(use: (folder: string) => Promise<T>): Promise<T> => {
   const folder = await makeTempFolder()
   try {
@@ -35,12 +35,12 @@ export const cleanTempFolders = async (all: boolean): Promise<readonly string[]>
   return removed
 }
 
-/** The age at which the folder of a process in another container, or of an earlier boot, counts as left; ms. */
+/** If we cannot see a folder's process (another container, or an earlier boot), the folder counts as abandoned at this age. */
 const WEEK_MS = 7 * 86_400_000
 
 const isLeft = async (folder: string, controller: string, all: boolean): Promise<boolean> => {
   const found = await lstat(folder).catch(() => undefined)
-  // Anybody can make a folder of this name, or a link to a place whose mounts we must not touch.
+  // Any user can create a folder with this name, or a symlink to a place that we must not unmount.
   if (!found?.isDirectory() || found.uid !== (process.getuid?.() ?? found.uid)) return false
   const liveness = findLiveness(controller)
   if (liveness === 'unknown') return wallTime().getTime() - found.mtimeMs > WEEK_MS
@@ -52,7 +52,7 @@ export const removeFolder = async (folder: string): Promise<void> => {
   const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '')
   const points = mounts.split('\n').map((line) => line.split(' ')[1] ?? '')
   const inside = points.filter((point) => point.startsWith(`${folder}/`)).toReversed()
-  // execa is loaded only if it is needed, because every run comes here.
+  // Load execa on demand, because every run calls this function and few need it.
   for (const point of inside) await (await import('execa')).execa('umount', ['-l', point])
   await rm(folder, { recursive: true, force: true, maxRetries: 3 }).catch((error: unknown) => {
     // A server that a command has started may still have a file open. `schism clean` removes the folder later.

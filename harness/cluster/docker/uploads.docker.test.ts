@@ -1,4 +1,4 @@
-/** Local files reach a container through the engine's API, with the behaviour of the mounts that they stand for. */
+/** Tests that local files uploaded through the engine's API behave like the mounts that they replace. */
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,7 @@
 /**
- * Gives local files to the containers of a run through the engine's API. The engine may be on another machine, where the
- * same path is missing or has other content, so it never gets a local path. What containers mount is uploaded once, into
- * a volume of the run. They mount it from there, so single files, read-only mounts and read-only root file systems work.
+ * Sends local files to a run's containers through the engine's API. We never pass a local path, because the engine may be on
+ * another machine, where that path is missing or has other content. Mounted files are uploaded once, into a volume of the
+ * run, and containers mount them from there. This supports single files, read-only mounts and read-only root file systems.
  */
 import { posix } from 'node:path'
 import bytes from 'bytes'
@@ -15,7 +15,7 @@ import type { Labels } from './labels.ts'
 import { type LocalFiles, listLocalFiles } from './local-files.ts'
 
 export interface UploadsRequest {
-  /** Of the volume, and of the container through which it is filled. */
+  /** The name of the volume, and of the container through which it is filled. */
   readonly name: string
   readonly image: string
   readonly labels: Labels
@@ -25,7 +25,7 @@ export interface UploadsRequest {
 /** The local files of one container. */
 export interface ProvidedFiles {
   readonly mounts: readonly MountSettings[]
-  /** Writes the other files, before the container's first start. */
+  /** Copies in the files that are not mounted. Call it before the container's first start. */
   copyInto(container: Container): Promise<void>
 }
 
@@ -35,7 +35,7 @@ interface Store {
 }
 
 const STORE_FOLDER = '/uploads'
-/** A larger upload takes long enough to be mentioned. */
+/** Larger uploads are slow enough to deserve a progress message. */
 const LARGE_BYTES = 100 * 2 ** 20
 
 /** The uploads of one run to one engine. Creates nothing until a container needs a file. */
@@ -61,7 +61,7 @@ export class Uploads {
         isWritable: true,
       })),
     ])
-    // In a read-only container, the engine writes only to volumes. A folder is copied into one.
+    // In a read-only container, the engine can write only to volumes. So single files are mounted; folders go into a volume.
     const mounted = own.filter(({ entries }) => readOnly && !isFolder(entries))
     const mounts = await settleAll([
       ...binds.map((bind) => this.share(bind)),
@@ -154,7 +154,7 @@ const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): P
     ] as const)
     // Podman accepts the options of a volume mount, and ignores them.
     const hasSubpath = product === 'Docker' && Number(api.split('.')[1]) >= SUBPATH_API
-    // Docker Desktop may rewrite the source of a bind mount, so that is only for engines that know no better way.
+    // Docker Desktop may rewrite the source of a bind mount, so use one only if the engine has no volume subpaths.
     const mountOf: Store['mountOf'] = (part) =>
       hasSubpath
         ? { Type: 'volume', Source: name, VolumeOptions: subpathOptions(part) }
@@ -171,11 +171,11 @@ const put = (container: Container, folder: string, name: string, entries: readon
     header: { ...header, name: `${name}${header.name.slice(1)}` },
     ...content,
   }))
-  // Podman would give the files to the container's user.
+  // With `copyUIDGID`, its default, Podman would make the container's user the owner of the files.
   return container.putArchive(packEntries(renamed), { path: folder, copyUIDGID: false })
 }
 
-/** Unpacks as deep as possible, because Podman writes to a volume only if the request names a path in it. */
+/** Unpacks in the deepest existing folder, because Podman writes to a volume only if the request names a path inside it. */
 const copy = async (
   container: Container,
   entries: readonly Entry[],

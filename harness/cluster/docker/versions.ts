@@ -1,4 +1,4 @@
-/** Gives nodes other versions: a container of another image takes a node's place, with its data and addresses. */
+/** Changes a node's version by replacing its container with one from another image. Data and addresses are kept. */
 import type { Versions } from '../../plugin/capabilities/versions.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { Peer } from '../../plugin/members.ts'
@@ -8,7 +8,7 @@ import type { Images } from './images.ts'
 import { labelsOfRun } from './labels.ts'
 import { type DockerNode, replaceContainer } from './node.ts'
 
-/** For systems that name no time of their own. */
+/** The default for systems that set no `readyMs`. */
 const READY_MS = 20_000
 
 interface VersionsParts {

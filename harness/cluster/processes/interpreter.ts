@@ -1,7 +1,7 @@
-/** The interpreter of a script. The kernel reports a missing one as if the script itself were missing. */
+/** Reads a script's shebang line. The kernel reports a missing interpreter as if the script itself were missing. */
 import { existsSync, readFileSync } from 'node:fs'
 
-/** The words after `#!` in the first line of a file; none if it has no such line, or cannot be read. */
+/** The interpreter and its arguments; empty if the file has no `#!` line or cannot be read. */
 export const readInterpreter = (file: string): readonly string[] => {
   try {
     const line = /^#!(.*)/.exec(readFileSync(file).toString('utf8', 0, 256))?.[1]
@@ -11,7 +11,7 @@ export const readInterpreter = (file: string): readonly string[] => {
   }
 }
 
-/** Why the kernel has answered ENOENT for a command. */
+/** Explains why starting a command failed with ENOENT. */
 export const explainMissing = (command: string): string => {
   if (!existsSync(command)) return `${command} is not installed`
   const [interpreter] = readInterpreter(command)

@@ -7,14 +7,17 @@ const TICK_NS = milliseconds(20)
 const toMs = (ns: number): number => Math.round(ns / 1e5) / 10
 
 /**
- * A message can be late in two ways: its timer fires late, or it waits in the node's pipe while schism does not run. The second
- * cannot be seen in a message, so a timer of its own measures it.
+ * A message can be late in two ways: its timer fires late, or it waits in the node's pipe while schism is not scheduled. The
+ * second delay is not visible on the message, so a separate periodic timer measures the stalls.
  */
 export class LatenessMeter {
   private begun = 0
   private messages = 0
   private messagesNs = 0
-  /** A message that is printed during a stall waits for half of it on average, so this is the sum of stall² / 2. */
+  /**
+   * The sum of stall² / 2. Divided by the elapsed time, it gives the mean wait: a message hits a stall in proportion to its
+   * length, and then waits for half of it on average.
+   */
   private stalls = 0
   private mostNs = 0
   private cancel = (): void => {}

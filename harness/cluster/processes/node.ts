@@ -21,20 +21,20 @@ import { decodeMessage, encodeMessage } from './wire.ts'
 export interface ProgramNodeContext {
   readonly argv: readonly string[]
   readonly clock: Clock
-  /** @returns what was expected instead, if the message cannot be sent */
+  /** @returns if the message is invalid, a description of what was expected */
   send(message: Message, from: ProgramNode): string | undefined
   printed(node: string, text: string): void
-  /** The program has broken the protocol, or has ended by itself. @param message the same, with its last output */
+  /** The program violated the protocol or exited unexpectedly. @param message a description that includes its last output */
   failed(observation: Observation, message: string): void
   /** A process has started or ended. */
   changed(): void
 }
 
 const LONGEST_LINE = 2 ** 24
-/** Messages to a node that has not read this many bytes are lost. */
+/** Messages to a node are dropped while it has more than this many unread bytes. */
 const MOST_UNREAD = 2 ** 25
 const MOST_HELD = 10_000
-/** How long the last output of a process may take to arrive after its end. */
+/** How long to wait for remaining output after a process has exited. */
 const DRAIN_MS = 500
 
 export class ProgramNode {
@@ -43,15 +43,16 @@ export class ProgramNode {
   isReady = false
   private child: ChildProcessWithoutNullStreams | undefined
   private ended = Promise.resolve()
-  /** Whether schism wants the process to end; its output counts no longer. */
+  /** Whether schism is stopping the process. Its further messages are ignored. */
   private isEnding = false
   private unfinished = ''
   private lastLine = ''
   private printedAt = 0
   private received = 0
   /**
-   * Messages of other nodes wait until the process has printed its first one. A slow starter would otherwise read them together
-   * with `init`, and a program with a thread for each message, such as Maelstrom's Raft, would answer before it knows its name.
+   * Messages from other nodes are held until the process has printed its first line. A slow starter would otherwise read
+   * them together with `init`, and a program with a thread per message, such as Maelstrom's Raft, would answer before it
+   * knows its name.
    */
   private held: Message[] | undefined
   private startedAt = 0
@@ -115,7 +116,7 @@ export class ProgramNode {
     return undefined
   }
 
-  /** Asks the process to end, and kills it after the grace period; without one, it only kills it. */
+  /** Asks the process to exit, and kills it after the grace period. With no grace period, kills it at once. */
   async end(graceMs = 0): Promise<Ending> {
     const { clock } = this.context
     const begun = clock.now()
@@ -142,14 +143,14 @@ export class ProgramNode {
     this.signal('SIGCONT')
   }
 
-  /** Asks the kernel. */
+  /** Reads the state from the kernel. */
   async readState(): Promise<ProcessState> {
     const { pid } = this
     if (pid === undefined) return { state: 'gone', pid, cpuNs: undefined }
     return { state: (await isPaused(pid)) ? 'paused' : 'running', pid, cpuNs: undefined }
   }
 
-  /** A sentence about this node, followed by its last output. */
+  /** Formats a message about this node, followed by its last output. */
   describe(what: string): string {
     const { unfinished, lastLine, errors } = this
     const { logLine } = quoteLoggedError(this.output)
@@ -164,7 +165,7 @@ export class ProgramNode {
     return [`${this.name} ${what}`, ...output.filter((text) => text !== '')].join('; ')
   }
 
-  /** The output of a busy node arrives in pieces, which end anywhere in a line. */
+  /** Whether a partial line may still be completed: a busy node's output arrives in chunks that can end anywhere. */
   private get isPrinting(): boolean {
     const isRecent = this.context.clock.now() - this.printedAt < milliseconds(DRAIN_MS)
     return this.isReady && isRecent
@@ -175,7 +176,7 @@ export class ProgramNode {
     return this.errors.linesSince(this.startedAt)
   }
 
-  /** Reports that the program has broken the protocol, and ends it. */
+  /** Reports a protocol violation, and kills the process. */
   fail(message: string): void {
     if (this.isEnding) return
     const observation = { kind: 'protocol-error', node: this.name, message } as const

@@ -1,9 +1,9 @@
-/** What a node has printed to standard error: all of it, or the beginning and the end if that is too much. */
+/** Collects a node's standard error. If there is too much, only the beginning and the end are kept. */
 
 import { maskSecrets } from '../../secrets.ts'
 import { SEARCHED_LINES } from '../logged-error.ts'
 
-/** Of each end, in characters. */
+/** How many characters to keep, at least, at each end. */
 const KEPT = 4e6
 const LINE_CHARACTERS = 4000
 const QUOTED = 200
@@ -47,7 +47,7 @@ export class ErrorOutput {
       .join(', ')
   }
 
-  /** The last lines without their times, from the process that started at this time on. */
+  /** The last lines that were printed at or after `atNs`, without their timestamps. */
   linesSince(atNs: number): readonly string[] {
     const lines = this.parts.join('').split('\n').slice(-SEARCHED_LINES, -1)
     const recent = lines.filter((line) => Number.parseFloat(line) >= Number(formatTime(atNs)))

@@ -8,13 +8,13 @@ import { Router } from './router.ts'
 import { createServices } from './services.ts'
 import { decodeMessage, encodeMessage } from './wire.ts'
 
-test('numbers arrive as they were sent, also those that JavaScript cannot hold', () => {
+test('numbers pass through unchanged, even those that JavaScript cannot represent', () => {
   const line =
     '{"id":1,"src":"n0","dest":"n1","body":{"a":[9007199254740993,1.0,1e400,-2],"b":"\\"1.0"}}'
   expect(encodeMessage(decodeMessage(line) as Message, 1)).toBe(`${line}\n`)
 })
 
-test('of 100 MB on standard error, both ends are kept', () => {
+test('only the beginning and the end of 100 MB on standard error are kept', () => {
   const output = new ErrorOutput()
   for (let nth = 0; nth < 1000; nth++) output.add(`${`${nth}`.padEnd(999)}\n`.repeat(100), 0)
   expect(output.text.length).toBeLessThan(13e6)
@@ -24,7 +24,7 @@ test('of 100 MB on standard error, both ends are kept', () => {
   ])
 })
 
-test('a seed loses the same messages, whatever else is sent between them', async () => {
+test('the same seed drops the same messages, regardless of other message types on the link', async () => {
   const findArrived = async (seed: number, noise: number): Promise<unknown> => {
     const arrived: Body[] = []
     const node = {

@@ -65,9 +65,9 @@ class ProcessCluster {
   private readonly conversations = new Set<Conversation>()
   /** The last start of each node. */
   private readonly starts = new Map<string, Promise<void>>()
-  /** The first mistake of a program before the cluster was ready: the run never begins. */
+  /** The program's first failure before the cluster was ready. If it is set, the run never begins. */
   private failure: EnvironmentError | undefined
-  /** Gets the mistakes after that. */
+  /** Receives failures once the run has begun. */
   private observe: ((observation: Observation) => void) | undefined
   private hasFailed = false
   private extraField: string | undefined
@@ -90,7 +90,7 @@ class ProcessCluster {
         this.hasFailed = true
         if (this.observe === undefined) this.failure ??= new EnvironmentError(message, 'not-ready')
         else this.observe(observation)
-        // The run ends, so nobody needs to wait for answers.
+        // The run is ending, so clients need not wait for replies.
         for (const conversation of this.conversations) void conversation.close()
       },
       changed: () => this.watchdog.watch(this.all.flatMap(({ pid }) => pid ?? [])),
@@ -186,7 +186,7 @@ class ProcessCluster {
       pause: onEach((node) => node.pause()),
       resume: onEach((node) => node.resume()),
       state: (name) => this.nodes.get(name)!.readState(),
-      // Faults act on the whole group of processes.
+      // Faults act on the whole process group.
       list: async () => [],
       signal: async () => {},
       wipe: onEach(({ folder }) => rm(folder, { recursive: true, force: true, maxRetries: 5 })),
@@ -262,7 +262,7 @@ class ProcessCluster {
     // Requests that a failure has cut short say nothing about the program.
     if (this.hasFailed) return
     const endings = await Promise.all(this.all.map((node) => node.end(GRACE_MS)))
-    // A program need not end with its input, which is all that Windows can tell it.
+    // Windows can only close the program's input, and a program is not required to exit on that.
     const deaf = this.all.find((_, nth) => hasSignals && endings[nth]!.by === 'killed')
     const loud = this.all.find(({ errors }) => errors.omitted > 1e7)
     for (const message of [

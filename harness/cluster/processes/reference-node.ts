@@ -1,7 +1,7 @@
 /**
- * A reference system as a Maelstrom node. Each node runs one of the system's servers, and its share of the other members, such as a
- * master. It answers a request by giving it to the system's own client. Messages of members and of these clients travel between
- * nodes with their real ends in the fields `_from` and `_to`.
+ * Runs a reference system as a Maelstrom node. Each node hosts one of the system's servers, and its share of the other
+ * members, such as a master. It serves a request by passing it to the system's own client. Messages of members and of these
+ * clients travel between nodes with their real sender and receiver in the fields `_from` and `_to`.
  */
 import { randomInt, randomUUID } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
@@ -34,7 +34,7 @@ interface ReferenceNodeOptions {
   readonly system: System
   readonly options: OptionValues
   readonly dataType: DataType
-  /** Undefined: data stays in memory, which is enough for Maelstrom, because it kills no nodes. */
+  /** If undefined, data stays in memory. That is enough for Maelstrom, which never kills nodes. */
   readonly folder: string | undefined
   print(message: Message): void
 }

@@ -1,6 +1,6 @@
 /**
- * Carries messages between the nodes of a user's program, its clients and the services. Faults act through the network of the
- * simulation, on real time. As in Maelstrom, messages of clients have no latency, and no fault affects the services.
+ * Routes messages between the nodes of a user's program, its clients and the services. Faults use the simulated network,
+ * driven by real time. As in Maelstrom, client messages have no latency, and no fault affects the services.
  */
 import { availableParallelism, loadavg } from 'node:os'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
@@ -21,7 +21,7 @@ import { Timers } from './timers.ts'
 
 const MOST_UNDER_WAY = 500_000
 
-/** If the host stalls for this long, it is no news that a node does not answer in time. */
+/** After a host stall of this length, timeouts are not blamed on the node. */
 const STALL_MS = 1000
 
 export class Router {
@@ -35,12 +35,12 @@ export class Router {
   private readonly services: ReadonlyMap<string, Service>
   /** How many messages were sent, by source, destination and type. */
   private readonly counts = new Map<string, number>()
-  /** Decides the fate of the message that is being sent. */
+  /** The random source for the loss, delay and duplication of the message that is being sent. */
   private chance: () => Random
   private readonly sent = { all: 0, betweenServers: 0 }
   /** By client: the last request that was answered. */
   private readonly answered = new Map<string, unknown>()
-  /** By node: how many requests of clients it got since its last answer. */
+  /** Per node: the number of client requests since its last reply. */
   private readonly ignored = new Map<string, number>()
   /** How many errors the services have answered, by service and code. */
   private readonly refusals: Record<string, number> = {}
@@ -71,7 +71,7 @@ export class Router {
       nodes: [...nodes.keys()],
       random: { float: () => this.chance().float() },
       latencyMs: (message) => this.drawLatencyMs(message),
-      // A client's request carries nothing by which a node could tell its copy.
+      // Client requests carry no ID that would let a node detect a duplicate.
       mayDuplicate: ({ src, dest }) => !isClient(src) && !isClient(dest),
       deliver: (message, sentAt) => this.deliver(message, sentAt),
     })
@@ -86,11 +86,11 @@ export class Router {
     })
   }
 
-  /** @returns what was expected instead, if the message cannot be sent */
+  /** @returns if the message is invalid, a description of what was expected */
   sendFromNode(message: Message, from: ProgramNode): string | undefined {
     const { src, dest, body } = message
     if (this.timers.size > MOST_UNDER_WAY) return `at most ${MOST_UNDER_WAY} messages under way`
-    // No partition would stop a message from nowhere. A node may forward a request under the name of its client.
+    // An unknown `src` would bypass partitions. A node may still forward a request under its client's name.
     if (!this.isKnown(src)) return `the node_id from init, "${from.name}", as "src"`
     if (!this.isKnown(dest))
       return `a node, a client or a service (${[...this.services.keys()].join(', ')}) as "dest"`
@@ -125,7 +125,7 @@ export class Router {
     }
   }
 
-  /** Ends all traffic. @returns what nodes did wrong without ending the run */
+  /** Stops all traffic. @returns warnings about misbehaviour of nodes that did not end the run */
   close(): readonly (string | undefined)[] {
     this.timers.close()
     this.lateness.stop()
@@ -154,7 +154,7 @@ export class Router {
     const { src, dest, body } = message
     this.sent.all++
     if (!isClient(src) && !isClient(dest)) this.sent.betweenServers++
-    // The same message has the same fate in each run with this seed, however the others are timed.
+    // The random source depends only on the link, the type and the count, so a seed treats a message alike under any timing.
     const link = `${src} ${dest} ${body.type}`
     const count = (this.counts.get(link) ?? 0) + 1
     this.counts.set(link, count)

@@ -4,12 +4,12 @@ import { type ErrorName, errorCodes } from '../../node/message-errors.ts'
 import type { Body, Message } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
 
-/** Answers a request. As in Maelstrom, a service ignores other types: a node may answer each error with an error. */
+/** Answers a request. As in Maelstrom, unknown types are ignored, because a node might answer each error with another error. */
 export type Service = (request: Message) => Body | undefined
 
 export const serviceNames = ['lin-kv', 'seq-kv', 'lww-kv', 'lin-tso'] as const
 
-/** Is told about a read that has returned an old value. */
+/** Called when a read returns a stale value. */
 type OnStale = (description: string) => void
 
 const forStore =
@@ -46,7 +46,7 @@ const refuse = (name: ErrorName, text: string): Body => ({
   text,
 })
 
-/** The answer to a request on a key with this version, and the value that it writes. */
+/** Applies a request to a version of a key. Returns the reply, and the value to write, if any. */
 const execute = (body: Body, current: Version | undefined): readonly [Body, written?: unknown] => {
   const missing = [refuse('key-does-not-exist', 'key does not exist')] as const
   if (body.type === 'write') return [{ type: 'write_ok' }, body.value ?? null]
@@ -59,7 +59,13 @@ const execute = (body: Body, current: Version | undefined): readonly [Body, writ
   return [refuse('precondition-failed', text)]
 }
 
-/** Writes have one order. A request that changes nothing may see an earlier state, but none before the last that its node saw. */
+/**
+ * A sequentially consistent store, which is linearizable if `mostLag` is 0. Writes are totally ordered. A request that
+ * changes nothing sees a random state at most `mostLag` writes old, and never older than the last state that its node saw.
+ * Any other request runs on the latest state.
+ *
+ * Example: after n0 writes x = 1 and x = 2, n0 reads 2. n1 may read 1 and then 2, but not 2 and then 1.
+ */
 const createOrderedStore = (mostLag: number, random: Random, onStale: OnStale): Service => {
   const store = new Map<string, readonly Version[]>()
   const seen = new Map<string, number>()
@@ -88,9 +94,12 @@ const createOrderedStore = (mostLag: number, random: Random, onStale: OnStale): 
   }
 }
 
-/** Two replicas with Lamport clocks. Any of them answers, and sometimes it has heard from the other one. */
+/**
+ * A last-write-wins store: two replicas with Lamport clocks. A random replica serves each request, and half of the time it
+ * first merges the other replica's version of the key.
+ */
 const createReplicatedStore = (random: Random): Service => {
-  // The clocks of the two never show the same number.
+  // One clock is even and the other odd, so timestamps never tie.
   const replicas = [0, 1].map((clock) => ({ clock, store: new Map<string, Version>() }))
   return ({ body }) => {
     const key = JSON.stringify(body.key)

@@ -1,16 +1,19 @@
-/** Runs callbacks at real times, in the order of these times. Node's timers keep no order among different delays. */
+/**
+ * Runs callbacks in real time, strictly in deadline order. Node does not guarantee the order of timers with different
+ * delays.
+ */
 import type { Clock } from '../../clock.ts'
 import { type Due, Queue } from '../sim/queue.ts'
 
 export class Timers {
-  /** How many callbacks wait. */
+  /** The number of pending callbacks. */
   size = 0
   private readonly queue = new Queue<Due & { readonly callback: () => void }>()
   private orders = 0
   private alarmAt = Number.POSITIVE_INFINITY
   private disarm = (): void => {}
 
-  /** @param onDue is told how late each callback is, ns */
+  /** @param onDue called with the lateness of each callback, in ns */
   constructor(
     private readonly clock: Clock,
     private readonly onDue: (lateNs: number) => void,

@@ -2,8 +2,8 @@
 import type { Message } from '../../plugin/program.ts'
 
 /**
- * JavaScript would round a 64-bit integer, and turn 1.0 into 1. Such numbers travel as texts with this prefix, so that ids stay
- * distinct and a node receives what was sent.
+ * JavaScript would round a 64-bit integer, and turn 1.0 into 1. Such numbers are kept as strings with this prefix, so that
+ * IDs stay distinct and a node receives exactly what was sent.
  */
 const EXACT = '#number:'
 const MAY_CHANGE = /\d{16}|\.\d*0\b|\d[eE]/
@@ -13,7 +13,7 @@ const MARKED = new RegExp(`(?<!\\\\)"${EXACT}([-+.\\deE]+)"`, 'g')
 const markNumber = (token: string): string =>
   token[0] === '"' || String(Number(token)) === token ? token : `"${EXACT}${token}"`
 
-/** @returns the message, or what was expected instead of this line */
+/** @returns the message or, if the line is invalid, a description of what was expected */
 export const decodeMessage = (line: string): Message | string => {
   let found: unknown
   try {

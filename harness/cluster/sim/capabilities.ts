@@ -1,6 +1,6 @@
 /**
- * What faults can do to a simulated cluster: the same interfaces as for containers, so that the same faults work on
- * both. Everything takes effect at once, and evidence is read from the simulation's state.
+ * The fault capabilities of a simulated cluster. They have the same interfaces as those of containers, so the same faults
+ * work on both. Everything takes effect at once, and evidence is read from the simulation's state.
  */
 
 import { EnvironmentError } from '../../errors.ts'

@@ -1,6 +1,6 @@
 /**
- * Clients in a simulation, each an end of its own on the simulated network. A request to a node that does not run is
- * refused once it arrives there. A lost request gets no answer, so the operation times out.
+ * Simulated clients, each with its own endpoint on the simulated network. A request to a node that is down is refused when
+ * it arrives. A lost request gets no reply, so the operation times out.
  */
 
 import { milliseconds } from '../../clock.ts'
@@ -12,7 +12,7 @@ import type { Scheduler } from './scheduler.ts'
 interface ClientsOptions {
   send(message: Message): void
   readonly scheduler: Pick<Scheduler, 'after' | 'stir'>
-  /** Returns a new name for a client; absent: `c1`, `c2`, … */
+  /** Returns a new client name. The default is `c1`, `c2`, … */
   nameEnd?(): string
 }
 
@@ -50,7 +50,7 @@ export class SimClients implements Messages {
     this.options.scheduler.stir()
   }
 
-  /** Refuses a client's request: its node does not run. */
+  /** Fails a client's request with "connection refused", because its node is down. */
   refused({ src, body }: Message): void {
     const open = this.ends.get(src)?.take(body.msg_id)
     if (open === undefined) return
@@ -95,7 +95,7 @@ class End implements Conversation {
       this.take(id)!.reject(new Error('the client was closed'))
   }
 
-  /** Removes a request that is to be settled; undefined if it has been. */
+  /** Removes a pending request and cancels its timeout. Returns undefined if it is already settled. */
   take(id: number | undefined): Open | undefined {
     const open = id === undefined ? undefined : this.open.get(id)
     if (open === undefined) return undefined

@@ -6,7 +6,7 @@ import { SimDisk } from './disk.ts'
 
 type Step = 'append' | 'sync'
 
-/** Carries out steps: every append is a record with its number. @returns how many appends a sync covers */
+/** Runs the steps; each append writes its sequence number. @returns how many appends were written, and how many were synced */
 const carryOut = (
   storage: Storage,
   steps: readonly Step[],
@@ -23,14 +23,14 @@ const carryOut = (
   return { written, synced }
 }
 
-test('a power failure leaves a beginning of what was written, and all that was synced', () => {
+test('a power failure keeps a prefix of the writes that includes all synced writes', () => {
   fc.assert(
     fc.property(
       fc.array(fc.constantFrom<Step>('append', 'append', 'sync')),
       fc.integer(),
       (steps, seed) => {
         const disk = new SimDisk()
-        // Every sync is over at once.
+        // Every sync completes at once.
         const { written, synced } = carryOut(
           disk.storage((then) => then()),
           steps,
@@ -45,7 +45,7 @@ test('a power failure leaves a beginning of what was written, and all that was s
   )
 })
 
-test('a power failure does take what was not synced, and a kill does not', () => {
+test('a power failure can lose any number of unsynced writes, but a kill loses none', () => {
   const lost = new Set<number>()
   for (let seed = 0; seed < 50; seed++) {
     const disk = new SimDisk()
@@ -59,7 +59,7 @@ test('a power failure does take what was not synced, and a kill does not', () =>
   expect([...lost].toSorted()).toEqual([0, 1, 2, 3])
 })
 
-test('a sync that was under way when the power failed covers nothing', () => {
+test('a sync that was in progress during a power failure has no effect', () => {
   const disk = new SimDisk()
   const ends: (() => void)[] = []
   const storage = disk.storage((then) => void ends.push(then))

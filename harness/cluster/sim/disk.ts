@@ -1,13 +1,12 @@
 /**
- * The disk of a simulated node. A write is visible at once; a sync takes time. A power failure takes the writes that no
- * sync covered, except for a random number of the first ones. Checksums would reject a half-written record, so there
- * are none.
+ * The disk of a simulated node. A write is visible at once, but a sync takes time. A power failure keeps a random prefix of
+ * the unsynced writes and loses the rest. Torn writes are not modelled, because checksums would reject them.
  */
 import { Content, type Write } from '../../node/content.ts'
 import type { Storage } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
 
-/** Calls back when a sync has ended, if the node still lives. */
+/** Calls back when a sync has completed, if the node is still alive. */
 type Delay = (then: () => void) => void
 
 export class SimDisk {
@@ -17,10 +16,10 @@ export class SimDisk {
   private safe = new Content()
   /** The writes that lead from `safe` to `seen`. */
   private unsynced: Write[] = []
-  /** Counts power failures and the like: a sync from before has no effect. */
+  /** Counts power failures and wipes. A sync that began before one has no effect. */
   private power = 0
 
-  /** @param report is told all that happens to the disk */
+  /** @param report called with a description of each disk event */
   constructor(private readonly report?: (text: string) => void) {}
 
   storage(delay: Delay): Storage {
@@ -50,7 +49,7 @@ export class SimDisk {
     return this.seen.isEmpty
   }
 
-  /** How many writes a power failure could take. */
+  /** How many writes a power failure could lose. */
   get atRisk(): number {
     return this.unsynced.length
   }
@@ -76,7 +75,7 @@ export class SimDisk {
     this.power++
   }
 
-  /** Makes everything up to and including this write safe. */
+  /** Makes all writes up to and including this one durable. */
   private secure(covered: Write): void {
     const end = this.unsynced.indexOf(covered)
     for (const one of this.unsynced.slice(0, end + 1)) this.safe.apply(one)

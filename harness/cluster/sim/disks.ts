@@ -1,4 +1,4 @@
-/** Faults of simulated disks. These have values and logs instead of files, so nothing can be corrupted. */
+/** Faults of simulated disks. A simulated disk stores values and logs instead of files, so file corruption is not supported. */
 
 import { EnvironmentError } from '../../errors.ts'
 import type { Disks } from '../../plugin/capabilities/disks.ts'
@@ -6,7 +6,7 @@ import type { Random } from '../../plugin/random.ts'
 import { findNode } from '../cluster.ts'
 import type { SimNode } from './node.ts'
 
-/** What a disk writes at its usual speed. */
+/** The write rate of an unthrottled disk. */
 const USUAL_BYTES_S = 50e6
 
 export const simDisks = (nodes: ReadonlyMap<string, SimNode>, random: Random): Disks => {

@@ -4,7 +4,7 @@ import { random } from '../../random.ts'
 import { SimNetwork } from './network.ts'
 import { Scheduler } from './scheduler.ts'
 
-/** Sends numbered messages from a to b, 1 ms apart, and says which arrived, in their order. */
+/** Sends numbered messages from a to b, 1 ms apart, and returns those that arrived, in order of arrival. */
 const arrivals = async (prepare: (network: SimNetwork) => void, count = 2000) => {
   const scheduler = new Scheduler()
   const arrived: { readonly number: number; readonly ms: number }[] = []
@@ -28,7 +28,7 @@ const link = [{ from: 'a', to: 'b' }]
 const other = [{ from: 'b', to: 'a' }]
 
 describe('messages', () => {
-  test('arrive once, a little late, where nothing is set, or only for another link', async () => {
+  test('arrive exactly once and within 20 ms if their own link has no fault', async () => {
     for (const prepare of [
       () => {},
       (network: SimNetwork) => network.shape(other, { kind: 'loss', percent: 100 }),
@@ -46,7 +46,7 @@ describe('messages', () => {
     expect(arrived).toEqual([])
   })
 
-  test('are lost, doubled, damaged and late as often and as long as was set', async () => {
+  test('are dropped, duplicated, corrupted and delayed as configured', async () => {
     const lossy = await arrivals((one) => one.shape(link, { kind: 'loss', percent: 30, burst: 4 }))
     expect(lossy.arrived.length / 2000).toBeCloseTo(0.7, 1)
     const twice = await arrivals((one) => one.shape(link, { kind: 'duplicate', percent: 20 }))
@@ -62,7 +62,7 @@ describe('messages', () => {
     expect(ms.reduce((sum, one) => sum + one, 0) / ms.length).toBeCloseTo(101, -1)
   })
 
-  test('that are held arrive when they are let go, in their order', async () => {
+  test('that are held arrive exactly once, when they are released', async () => {
     const { arrived, network } = await arrivals((one) => one.shape(link, { kind: 'hold' }), 50)
     expect(arrived).toEqual([])
     network.clear('hold')
@@ -71,7 +71,7 @@ describe('messages', () => {
     expect(arrived).toHaveLength(50)
   })
 
-  test('of which one copy is refused may have been carried out by the other', async () => {
+  test('are marked when duplicated, so that a refused copy is not taken for a definite failure', async () => {
     const scheduler = new Scheduler()
     const network = new SimNetwork({
       scheduler,

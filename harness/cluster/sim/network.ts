@@ -20,27 +20,27 @@ interface NetworkOptions {
   /** Times are ns. */
   readonly scheduler: { now(): number; at(time: number, callback: () => void): unknown }
   readonly random: Pick<Random, 'float'>
-  /** How long a message takes without faults; absent: about a millisecond. */
+  /** The latency of a message without faults. The default is about a millisecond. */
   latencyMs?(message: Message): number
-  /** Absent: faults may duplicate every message. */
+  /** By default, faults may duplicate any message. */
   mayDuplicate?(message: Message): boolean
-  /** The names of the nodes; all other ends are clients. */
+  /** The names of the nodes. All other endpoints are clients. */
   readonly nodes: readonly string[]
   readonly log?: MessageLog | undefined
   /** @param sentAt ns */
   deliver(message: Message, sentAt: number): void
 }
 
-/** ms: the least, and the average of what comes on top. */
+/** The default latency in ms: a minimum, plus an exponentially distributed part with mean `more`. */
 const LATENCY_MS = { least: 0.2, more: 0.8 }
-/** The size of a message for limited rates. */
+/** The assumed size of a message, for rate limits. */
 const MESSAGE_BITS = 8 * 400
 /** The headers of an echo request: ICMP, IP and Ethernet. */
 const HEADER_BYTES = 42
 
 interface Shaped {
   readonly shaping: Shaping
-  /** From → to. */
+  /** Keyed by sender, then by receiver. */
   readonly links: ReadonlyMap<string, ReadonlyMap<string, ShapedLink>>
   readonly held: (readonly [Message, sentAt: number])[]
 }
@@ -61,7 +61,7 @@ interface Touching<K extends Shaping['kind']> {
 }
 
 export class SimNetwork {
-  /** To → from. */
+  /** For each receiver, the senders whose messages it drops. */
   private grudge: ReadonlyMap<string, ReadonlySet<string>> = new Map()
   private readonly shaped = new Map<Shaping['kind'], Shaped>()
   private readonly nodes: ReadonlySet<string>
@@ -116,7 +116,7 @@ export class SimNetwork {
     const back = { src: to, dest: from, body: { type: 'echo_ok' } }
     const bits = 8 * (bytes + HEADER_BYTES)
     const now = this.options.scheduler.now()
-    /** When copies of a message that leave at these times arrive; ns. */
+    /** Given the departure times of a message, returns the arrival times of its surviving copies, in ns. */
     const crossed = (one: Message, times: readonly number[]): readonly number[] => {
       // A loop, because flatMap took 5 % of a hunt's time here.
       const copies: number[] = []
@@ -141,7 +141,7 @@ export class SimNetwork {
     for (let copy = copies; copy > 0; copy--) this.travel(message)
   }
 
-  /** Whether a message was duplicated. Then the fate of one copy says nothing about the other. */
+  /** Whether a message was duplicated. If so, one copy may have been executed although the other was refused. */
   isDoubled(message: Message): boolean {
     return this.doubled.has(message)
   }
@@ -164,7 +164,7 @@ export class SimNetwork {
       )
   }
 
-  /** How long a message travels that leaves at a time; ns. */
+  /** The travel time of a message that is sent at `at`, in ns. */
   private travelNs(message: Message, at: number, bits: number, latencyMs?: number): number {
     const { random } = this.options
     let ms = latencyMs ?? LATENCY_MS.least - LATENCY_MS.more * Math.log(1 - random.float())
@@ -249,6 +249,6 @@ export class SimNetwork {
   }
 }
 
-/** The chance of a burst to begin, so that this share of all messages is lost. */
+/** The probability of starting a burst, in percent, so that `percent` of all messages are lost. */
 const burstPercent = (percent: number, burst: number): number =>
   percent >= 100 ? 100 : 100 / (1 + (burst * (100 - percent)) / percent)

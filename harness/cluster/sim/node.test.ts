@@ -5,7 +5,7 @@ import { random } from '../../random.ts'
 import { SimNode } from './node.ts'
 import { Scheduler } from './scheduler.ts'
 
-/** Plays a program on one node, which is frozen for a while, and what happens to it. */
+/** Runs a program on one node for 100 simulated ms. `events` schedules the faults and messages. */
 const played = async (
   start: StartProgram,
   events: (node: SimNode, scheduler: Scheduler) => void,
@@ -28,7 +28,7 @@ const played = async (
   )
 }
 
-test('what is due while a node is frozen comes when it goes on, and can be cancelled until then', async () => {
+test('messages and timers wait while a node is paused, and a waiting timer can still be cancelled', async () => {
   const heard: string[] = []
   await played(
     ({ after }) => {

@@ -1,6 +1,6 @@
 /**
- * One simulated node: a program that is started, killed, paused and restarted. Its timers and messages belong to one
- * run of the program. Those that are due during a pause wait for its end; after a kill they never come.
+ * One simulated node: a program that can be started, killed, paused and restarted. Timers and received messages belong to
+ * one run of the program. A pause defers them until the node resumes, and a kill discards them.
  */
 import { UsageError } from '../../errors.ts'
 import type { Skew } from '../../plugin/capabilities/clocks.ts'
@@ -41,10 +41,10 @@ export class SimNode {
   state: 'running' | 'paused' | 'gone' = 'gone'
   /** The number of the current run, from 1; also its process id. */
   run = 0
-  /** Stands for processor time: 1 ns for each callback. */
+  /** A stand-in for CPU time: 1 ns per callback. */
   work = 0
   isStalled = false
-  /** Ends the program at its next sync. */
+  /** If set, the program crashes at its next sync that has data to write. */
   diskError: 'EIO' | 'ENOSPC' | undefined
   private slow = 1
   private readonly syncs = new Set<Sync>()
@@ -110,7 +110,7 @@ export class SimNode {
     return this.slow
   }
 
-  /** What is left of syncs under way takes more or less time, too. */
+  /** Also rescales the remaining time of syncs in progress. */
   set slowness(times: number) {
     const { scheduler } = this.context
     const now = scheduler.now()
@@ -179,7 +179,7 @@ export class SimNode {
       send: (dest: string, body: Body) => send({ src: name, dest, body }),
       after: (ms, callback) => {
         let isCancelled = false
-        // An earlier callback may still cancel it when a pause ends.
+        // After a pause, an earlier deferred callback may still cancel this timer.
         const due = (): void => {
           if (!isCancelled) callback()
         }
@@ -221,7 +221,7 @@ export class SimNode {
   }
 }
 
-/** The simulation can neither order what a promise does later, nor see its errors. */
+/** The simulation can neither schedule a promise's continuations nor catch their errors. */
 const refusePromise = (node: string, promise: Promise<unknown>): never => {
   promise.catch(() => {})
   throw new UsageError(`${node}: receive returned a promise; expected a synchronous function`)

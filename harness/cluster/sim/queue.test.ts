@@ -10,7 +10,7 @@ const action = fc.oneof(
   },
 )
 
-test('gives back what is in it, soonest first, whatever left from the middle', () => {
+test('pops entries in time order, even after arbitrary removals', () => {
   fc.assert(
     fc.property(fc.array(action, { maxLength: 200, size: 'max' }), (actions) => {
       const queue = new Queue<Due>()
@@ -26,7 +26,7 @@ test('gives back what is in it, soonest first, whatever left from the middle', (
           expect(queue.pop()).toBe(expected[0])
           expected = expected.slice(1)
         } else if (pushed.length > 0) {
-          // Also what has left already: nothing happens then.
+          // The entry may be gone already; removing it again must do nothing.
           const due = pushed[number % pushed.length]!
           queue.remove(due)
           expected = expected.filter((other) => other !== due)

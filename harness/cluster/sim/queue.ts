@@ -1,14 +1,14 @@
 /**
- * A priority queue of events: by time, and in the order of insertion for the same time. It is a binary heap whose
- * entries know their place, so that a cancelled one can be removed at once. Most are cancelled: every message from a
- * leader postpones an election.
+ * A priority queue of events, ordered by time and then by insertion. It is a binary heap whose entries store their index, so
+ * push, pop and the removal of a cancelled entry each take O(log n). Removal matters because most timers are cancelled:
+ * every message from a leader resets an election timeout.
  */
 
 export interface Due {
   readonly at: number
-  /** Unique; decides between entries of the same time. */
+  /** A unique number that breaks ties between entries with the same time. */
   readonly order: number
-  /** Its place in the heap, which the queue maintains; -1 when it is not there. */
+  /** The entry's index in the heap, which the queue maintains; -1 if it is not queued. */
   place: number
 }
 
@@ -38,7 +38,7 @@ export class Queue<D extends Due> {
     else this.sink(last, place)
   }
 
-  /** Puts an entry at a place or closer to the front. */
+  /** Sifts an entry up from index `from`. */
   private rise(entry: D, from: number): void {
     const { heap } = this
     let place = from
@@ -54,7 +54,7 @@ export class Queue<D extends Due> {
     entry.place = place
   }
 
-  /** Puts an entry at a place or further back. */
+  /** Sifts an entry down from index `from`. */
   private sink(entry: D, from: number): void {
     const { heap } = this
     const { length } = heap

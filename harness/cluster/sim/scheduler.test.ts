@@ -4,7 +4,7 @@ import { milliseconds, seconds, sleep } from '../../clock.ts'
 import { EventStorm, Scheduler } from './scheduler.ts'
 
 describe('virtual time', () => {
-  test('what is due happens in the order of its times, and of the asking where they tie', async () => {
+  test('runs events in time order, and ties in the order of scheduling', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.integer({ min: 0, max: 20 })), async (times) => {
         const scheduler = new Scheduler()
@@ -26,7 +26,7 @@ describe('virtual time', () => {
     expect(scheduler.now()).toBe(seconds(3600))
   })
 
-  test('stands still while promises that were settled lead on', async () => {
+  test('stands still until all promise continuations have run', async () => {
     const scheduler = new Scheduler()
     const times: number[] = []
     const testRun = async (): Promise<void> => {
@@ -39,7 +39,7 @@ describe('virtual time', () => {
     expect(times).toEqual([milliseconds(5), milliseconds(6)])
   })
 
-  test('what was cancelled never happens', async () => {
+  test('never runs a cancelled event', async () => {
     const scheduler = new Scheduler()
     let happened = 0
     scheduler.after(1, () => happened++)()
@@ -48,7 +48,7 @@ describe('virtual time', () => {
     expect(happened).toBe(0)
   })
 
-  test('lets the real world in from time to time', async () => {
+  test('yields to the real event loop periodically', async () => {
     const scheduler = new Scheduler(seconds(1_000_000))
     const beat = (): void => void scheduler.at(scheduler.now() + seconds(1), beat)
     beat()
@@ -56,14 +56,14 @@ describe('virtual time', () => {
     await scheduler.run(interrupted.then(() => scheduler.stir()))
   })
 
-  test('says so when only what nobody waits for goes on', async () => {
+  test('fails at its time limit if events continue but the work never settles', async () => {
     const scheduler = new Scheduler(seconds(10))
     const beat = (): void => void scheduler.at(scheduler.now() + seconds(1), beat)
     beat()
     await expect(scheduler.run(new Promise(() => {}))).rejects.toThrow('after 10 simulated seconds')
   })
 
-  test('ends a storm: what leads to more and more at the same moment', async () => {
+  test('throws EventStorm if one simulated second has too many events', async () => {
     const scheduler = new Scheduler(seconds(10), 1000)
     const beat = (): void => void scheduler.at(scheduler.now() + 1, beat)
     beat()
@@ -72,7 +72,7 @@ describe('virtual time', () => {
     expect(scheduler.now()).toBeLessThan(seconds(1))
   })
 
-  test('says so when the work waits for something that cannot come', async () => {
+  test('reports a deadlock if the work is pending and no events are scheduled', async () => {
     const stuck = new Scheduler().run(new Promise(() => {}))
     await expect(stuck).rejects.toThrow('simulation deadlock')
   })

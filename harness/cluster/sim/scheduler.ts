@@ -1,22 +1,24 @@
 /**
- * Virtual time. It stands still while callbacks run and jumps to the next event, so ten simulated seconds take as long
- * as the work in them. Events of the same time happen in the order in which they were scheduled, so a run depends on
- * its seed alone.
+ * A discrete-event scheduler. Virtual time stands still while callbacks run and then jumps to the next event, so idle time
+ * is free. Events with the same time run in the order in which they were scheduled, so a run depends only on its seed.
+ * Scheduling, cancelling and dispatching an event each take O(log n) for n pending events.
  *
- * Nodes use plain callbacks (`at`). The harness uses promises (`after`): all of them are settled before time goes on.
+ * Nodes use plain callbacks (`at`). The harness uses promises (`after`), and their continuations run before time advances.
+ * For example, code that awaits a 5 ms sleep resumes at 5 ms, and runs until it has to wait again before a node's timer at 6
+ * ms fires.
  */
 import type { Clock } from '../../clock.ts'
 import { type Due, Queue } from './queue.ts'
 
 interface Step extends Due {
   readonly callback: () => void
-  /** Whether promises may depend on it. */
+  /** Whether the callback may settle promises. */
   readonly stirs: boolean
 }
 
 const WINDOW_NS = 1e9
 
-/** More events happen within a simulated second than a correct system has: messages lead to more and more messages. */
+/** A simulated second had more events than any correct system produces, typically because messages multiply without bound. */
 export class EventStorm extends Error {
   readonly withinMs = WINDOW_NS / 1e6
 
@@ -69,12 +71,16 @@ export class Scheduler implements Clock {
     this.queue.remove(step)
   }
 
-  /** Announces that a promise was settled: its consequences run before time goes on. */
+  /** Signals that a promise was settled, so that its continuations run before time advances. */
   stir(): void {
     this.stirred = true
   }
 
-  /** Runs until the work is settled. @throws Error when it never will be: no events are left, or its time is up; EventStorm */
+  /**
+   * Runs events until `work` settles.
+   * @throws Error if no events are left or the time limit is reached
+   * @throws EventStorm
+   */
   async run<T>(work: Promise<T>): Promise<T> {
     const patience = this.time + this.patienceNs
     let settled = false
@@ -113,10 +119,10 @@ export class Scheduler implements Clock {
   }
 }
 
-/** Resolves when no promise has anything left to run. */
+/** Resolves when the microtask queue is empty. */
 const settlePromises = (): Promise<void> => new Promise((resolve) => process.nextTick(resolve))
 
-/** Every so many events, the process handles signals, timers and messages of threads. */
+/** After this many events, the scheduler yields so that the process can handle signals, timers and worker messages. */
 const YIELD_STEPS = 4096
 
 const yieldToProcess = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))

@@ -67,10 +67,10 @@ interface SimulatedEnvironment extends Environment {
   readonly clock: Scheduler
 }
 
-/** How long a run may take beyond the time of its clients, to become ready twice. */
+/** The time that a run may take beyond its time limit. The cluster must become ready twice: at the start and after healing. */
 const AROUND_S = 1800
 
-/** Events per simulated second that no correct system has: for any load, and for each operation. */
+/** The event storm threshold per simulated second: the larger of `events` and `perOperation` times the operation rate. */
 const STORM = { events: 500_000, perOperation: 2000 }
 
 /** A run with planned calls, such as a finding, is small, so its messages are logged, unless `heard` takes them. */
@@ -173,7 +173,7 @@ const refuseMissing = ({ needs = {} }: SimRequest): void => {
         throw new EnvironmentError(`fault ${fault}: a simulated cluster has no ${ability}`)
 }
 
-/** The nodes and everything between them. */
+/** The nodes, the network and the clients. */
 class Simulation {
   readonly nodes: ReadonlyMap<string, SimNode>
   readonly network: SimNetwork
@@ -247,7 +247,7 @@ class Simulation {
     const trace = `${node}: ${error instanceof Error ? error.stack : messageOf(error)}`
     this.bug ??= trace
     for (const line of trace.split('\n')) this.printed(node, line)
-    // Without the stack, whose paths would make the history depend on the machine.
+    // The stack is omitted, because its paths would make the history depend on the host.
     const logLine = error instanceof Error ? `${error.name}: ${messageOf(error)}` : messageOf(error)
     this.observe?.({ kind: 'exit', node, logLine, isNeverIntended: true })
     this.scheduler.stir()
@@ -264,7 +264,7 @@ class Simulation {
     } else if (!this.network.isDoubled(message)) this.clients.refused(message)
   }
 
-  /** Passes on what nodes print from now on. @returns a function that ends it */
+  /** Subscribes to the nodes' output. @returns a function that unsubscribes */
   follow(hear: (line: PrintedLine) => void): () => void {
     this.listeners.add(hear)
     return () => this.listeners.delete(hear)

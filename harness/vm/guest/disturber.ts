@@ -1,4 +1,7 @@
-/** Applies the disturbance of a run inside the machine. disturb.pl does the part that needs real-time priority. */
+/**
+ * Applies a run's disturbance (its seeded timing noise) inside the guest. disturb.pl does the part that needs real-time
+ * priority.
+ */
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
@@ -15,7 +18,7 @@ import { GUEST_RUN_ID, mailboxLayout } from '../protocol.ts'
 export interface Disturber {
   /** Sets the delays of the links, and lets the nodes continue one after the other. */
   resumeNodes(disturbance: Disturbance): Promise<void>
-  /** Starts the processor's pauses. @param clock that of the history */
+  /** Starts the CPU pauses. @param clock the clock that timestamps the history */
   begin(clock: Clock, disturbance: Disturbance): void
   /** Stops this process and all nodes at once, and opens the shell. */
   stopMachine(): void
@@ -57,8 +60,9 @@ export const startDisturber = async (cluster: RunningCluster): Promise<Disturber
 }
 
 /**
- * Sends the traffic between nodes to class 1:2 of a link, which gets the delay, and the rest to 1:1. If clients were delayed alike,
- * a read could never overtake the write that it misses. Delayed echoes and probes would falsify the evidence of faults.
+ * Sends traffic between nodes to class 1:2 of a link, which is delayed, and all other traffic to 1:1. If clients were
+ * delayed equally, a read could never overtake the replication of a write. Delayed echoes and probes would falsify the
+ * evidence of faults.
  */
 const separateTraffic = (device: string): string => {
   const clients = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses)
@@ -77,7 +81,7 @@ const separateTraffic = (device: string): string => {
   ].join('')
 }
 
-/** Finds a node's freezer, and the bridge's end of its link. Faults use the other end. */
+/** Finds a node's cgroup freezer, and the bridge's end of its veth pair. Faults use the other end. */
 const locateNode = async (name: string) => {
   const engine = openEngine()
   const container = containerName(GUEST_RUN_ID, name)

@@ -15,7 +15,7 @@ import { type GuestMessage, type Job, mailboxLayout, type Setup } from '../proto
 import { type Disturber, startDisturber } from './disturber.ts'
 import { completeSystem, startGuestCluster } from './start-cluster.ts'
 
-/** A run that has not ended so long after its time limit never will; virtual s. */
+/** A run that exceeds its time limit by this much is considered stuck; virtual s. */
 const OVERTIME_S = 300
 
 class GuestMailbox {
@@ -37,7 +37,10 @@ class GuestMailbox {
     this.flush()
   }
 
-  /** Takes the same instructions for any number, unlike `Buffer.readInt32LE`. */
+  /**
+   * Executes the same instructions for any value, unlike `Buffer.readInt32LE`, so the value cannot change the guest's
+   * timing.
+   */
   readInteger(position: number): number {
     const numbers = new Int32Array(1)
     readSync(this.file, numbers, 0, 4, position)

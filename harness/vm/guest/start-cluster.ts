@@ -13,12 +13,12 @@ import type { System } from '../../plugin/system.ts'
 import { packFiles } from '../archive.ts'
 import { GUEST_RUN_ID, type Setup } from '../protocol.ts'
 
-/** All nodes start on one slow processor; virtual ms. */
+/** The readiness timeout in virtual ms. It is long, because all nodes start on one slow CPU. */
 const READY_MS = 300_000
 /** The disks before it are the mailbox, the data and the root. */
 const FIRST_IMAGE_DISK = 3
 
-/** Gives a system the parts that depend on files of the host. */
+/** Completes a system with the parts that the host computed from its own files. */
 export const completeSystem = (system: Partial<System>, setup: Setup): System =>
   ({
     members: () => setup.members,
@@ -87,7 +87,9 @@ export const startGuestCluster = async (
   return cluster
 }
 
-/** Loading an image would take minutes here. So the engine gets an empty one, and the disk is mounted on its only layer. */
+/**
+ * Loading an image would take minutes here. So the engine loads an empty image, and the disk is mounted over its only layer.
+ */
 const mountImage = async (engine: Engine, nth: number, config: object): Promise<PreparedImage> => {
   const name = `schism/image:${nth}`
   const layer = await packFiles([{ name: String(nth), content: '' }])

@@ -1,7 +1,7 @@
 /**
- * What differs between processors: the functions of the vDSO that read the time, the jump that replaces their first
- * bytes, and how these bytes are moved, so that the real function can still be called. If they cannot be moved because
- * an instruction is unknown here, the shim makes the system call instead, which takes some 300 ns longer.
+ * The processor-specific parts of the vDSO patch: the functions that read the time, the jump that overwrites their first
+ * bytes, and the relocation of those bytes into a trampoline, so that the original function can still be called. If an
+ * instruction cannot be relocated, the shim makes the system call instead, which takes about 300 ns longer.
  */
 import * as arm64Code from './arm64.ts'
 import { arm64, type Shim, x64 } from './shims.ts'
@@ -9,22 +9,22 @@ import * as x64Code from './x64.ts'
 
 export interface Architecture {
   readonly shim: Shim
-  /** A function of the vDSO → the label of the shim that replaces it. */
+  /** Maps each vDSO function to the shim label that replaces it. */
   readonly entries: Readonly<Record<string, string>>
   /** The function that the shim calls as `real`. */
   readonly real: string
   /** The bytes to write at `from`, over `old`, to jump to `to`. */
   jump(from: number, to: number, old: Buffer): Buffer
-  /** Code for `at` that does the same as the code at `from`, whose first bytes are `old`. */
+  /** A trampoline to be placed at `at`, which behaves like the original function at `from`, whose first bytes are `old`. */
   moved(from: number, at: number, old: Buffer): Buffer | undefined
-  /** The same by a system call. */
+  /** The fallback for `moved`: code that makes the clock_gettime system call. */
   readonly systemCall: Buffer
 }
 
-/** How much of a function is read: more than any jump covers, and the instruction at its end. */
+/** How many bytes of a function to read: enough for the longest jump and for the last instruction that it overwrites. */
 export const ENTRY_BYTES = 24
 
-/** By the machine number of an ELF file. */
+/** Keyed by the `e_machine` field of the ELF header. */
 export const architectures: Readonly<Record<number, Architecture>> = {
   62: {
     ...x64Code,

@@ -18,17 +18,17 @@ const BTI_C = 0xd503245f
 const PACIASP = 0xd503233f
 
 describe('an arm64 function', () => {
-  test('is left by a branch, in both directions', () => {
+  test('is redirected by a branch, forwards or backwards', () => {
     expect(hex(jump(0x1000, 0x1800, words(CMP, STP)))).toEqual(['14000200'])
     expect(hex(jump(0x1800, 0x1000, words(CMP, STP)))).toEqual(['17fffe00'])
   })
 
-  test('keeps its landing pad, behind which the branch stands', () => {
+  test('keeps a landing pad in front of the branch', () => {
     expect(hex(jump(0x1000, 0x1800, words(BTI_C, CMP)))).toEqual(['d503245f', '140001ff'])
     expect(hex(jump(0x1000, 0x1800, words(PACIASP, STP)))).toEqual(['d503245f', '140001ff'])
   })
 
-  test('does elsewhere what it did, then goes on behind', () => {
+  test('gets a trampoline that runs the overwritten instructions and branches back', () => {
     expect(hex(moved(0x1000, 0x1800, words(CMP, STP)))).toEqual(['71005c1f', '17fffe00'])
     expect(hex(moved(0x1000, 0x1800, words(PACIASP, STP, CMP)))).toEqual([
       'd503233f',
@@ -37,7 +37,7 @@ describe('an arm64 function', () => {
     ])
   })
 
-  test('whose first instruction is relative to its own place cannot be moved', () => {
+  test('that starts with a PC-relative instruction cannot be relocated', () => {
     const relative = {
       adr: 0x10000001,
       adrp: 0x90000001,

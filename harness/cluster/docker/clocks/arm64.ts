@@ -1,20 +1,23 @@
 /**
- * Moves the first instructions of an arm64 function elsewhere: those that are not relative to their own
- * place. A function may begin with a landing pad, where kernels check that calls land on one; the jump then
- * stands behind it.
+ * Hooks an arm64 function and relocates its first instructions into a trampoline. PC-relative instructions cannot be
+ * relocated. With branch target identification (BTI), an indirect call must land on a landing pad, so if the function starts
+ * with one, the branch goes after it.
  */
 
 const BTI_C = 0xd503245f
 /** Landing pads: bti c, bti jc, paciasp, pacibsp. */
 const landingPads: readonly number[] = [BTI_C, 0xd50324df, 0xd503233f, 0xd503237f]
 
-/** A branch to another address (or offset), behind a landing pad where there was one. */
+/** A branch from one address (or offset) to another, preceded by a landing pad if the function had one. */
 export const jump = (from: number, to: number, old: Buffer): Buffer =>
   landingPads.includes(old.readUInt32LE(0))
     ? words(BTI_C, branch(from + 4, to))
     : words(branch(from, to))
 
-/** The code at `from`, to be run at `at`, as far as a jump covers it; undefined when it cannot be moved. */
+/**
+ * A trampoline for address `at`: the instructions that the jump overwrites, then a branch back. Undefined if one is
+ * PC-relative.
+ */
 export const moved = (from: number, at: number, old: Buffer): Buffer | undefined => {
   const covered = jump(from, at, old).length
   for (let offset = 0; offset < covered; offset += 4)
@@ -25,7 +28,7 @@ export const moved = (from: number, at: number, old: Buffer): Buffer | undefined
 const branch = (from: number, to: number): number =>
   (0x14000000 | (((to - from) >> 2) & 0x3ffffff)) >>> 0
 
-/** Which bits of an instruction make it relative to its own place: mask and value. */
+/** The encodings of PC-relative instructions, as mask and value. */
 const relative: readonly (readonly [number, number])[] = [
   [0x1f000000, 0x10000000], // adr, adrp
   [0x7c000000, 0x14000000], // b, bl

@@ -16,7 +16,7 @@ const text = (path: string): string => readFileSync(join(import.meta.dirname, pa
 const FIRST = 3_600_000
 const OTHER = -86_400_000
 
-/** Changes under load; a patch that does not look where the threads are crashes about one in a thousand. */
+/** Patch cycles under load. A patch that ignores where the threads are crashes the process about once in a thousand changes. */
 const CYCLES = 80
 
 const shims: Readonly<Record<'x64' | 'arm64', Shim>> = { x64, arm64 }
@@ -69,12 +69,12 @@ const isArm = () => cluster.facts.processor === 'arm64'
 const clocks = () => cluster.clocks!
 const sh = (node: string, command: string) => cluster.exec(node, ['sh', '-c', command])
 
-/** What the program itself says, all of it found out after the call. */
+/** The program's own clock measurements, all taken after this call began. */
 const says = async (node: string) => {
   const read = async (): Promise<readonly number[]> =>
     (await cluster.exec(node, ['cat', '/data/state'])).trim().split(' ').map(Number)
   const [turn] = await read()
-  // The turn that was going on may have looked at the clock before.
+  // The iteration in progress may have read the clock before this call.
   await expect.poll(async () => (await read())[0]! > turn! + 1, { timeout: 30_000 }).toBe(true)
   const [, answers, wrong, wallUs, monotonicUs] = await read()
   return {
@@ -86,7 +86,7 @@ const says = async (node: string) => {
 }
 
 describe('the clocks of a docker cluster', () => {
-  it('jump in a program that is asked for its time, and go back', async () => {
+  it('jump as seen by a running program, and return when cleared', async () => {
     await measured('install', () => clocks().set(['n2'], { kind: 'jump', ms: FIRST }))
     const during = await says('n2')
     expect(during.wallMs).toBeCloseTo(FIRST, 0)
@@ -99,7 +99,7 @@ describe('the clocks of a docker cluster', () => {
     expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
   })
 
-  it('drift and strobe, together with a jump, and each goes away by itself', async () => {
+  it('drift and strobe on top of a jump, and each skew can be cleared separately', async () => {
     await clocks().set(['n2'], { kind: 'jump', ms: 1000 })
     const asked = monotonicMs()
     await clocks().set(['n2'], { kind: 'drift', ppm: 100_000 })
@@ -122,7 +122,7 @@ describe('the clocks of a docker cluster', () => {
     expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
   })
 
-  it('are shifted in chosen processes alone, and monotonic ones when asked to', async () => {
+  it('are shifted only in the named processes, and monotonic clocks are shifted on request', async () => {
     await clocks().set(['n2', 'n3'], { kind: 'jump', ms: 5000 }, { process: 'another' })
     expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
     await clocks().set(['n2'], { kind: 'jump', ms: 5000 }, { process: 'spin', monotonic: true })
@@ -135,7 +135,7 @@ describe('the clocks of a docker cluster', () => {
 
   it('are shifted in processes that start later, and after a restart', async () => {
     await clocks().set(['n3'], { kind: 'jump', ms: FIRST })
-    // A new process that looks at the time until it jumps.
+    // A new process that polls the time until it jumps.
     const looks =
       'my $t = time; for (1 .. 3000) { last if time > $t + 1000; select(undef, undef, undef, 0.01) }'
     const asked = wallTime().getTime()
@@ -152,7 +152,7 @@ describe('the clocks of a docker cluster', () => {
     await clocks().clear('jump')
   })
 
-  it('jump in a node that is paused, which stays so', async () => {
+  it('jump in a paused node without resuming it', async () => {
     await cluster.processes!.pause(['n1'])
     await measured('install, paused', () => clocks().set(['n1'], { kind: 'jump', ms: FIRST }))
     expect((await cluster.processes!.state('n1')).state).toBe('paused')
@@ -164,9 +164,9 @@ describe('the clocks of a docker cluster', () => {
     expect(await says('n1')).toMatchObject({ wrong: 0 })
   })
 
-  it('jump in a process that is stopped by a signal, which stays so', async () => {
+  it('jump in a process stopped by SIGSTOP without continuing it', async () => {
     const stateOf = () => sh('n2', 'sed "s/.*) //; s/ .*//" /proc/1/stat')
-    // From outside: a container's first process does not hear it from inside.
+    // The signal must come from the host: PID 1 of a container ignores SIGSTOP from inside it.
     const { pid } = await cluster.processes!.state('n2')
     process.kill(pid!, 'SIGSTOP')
     await clocks().set(['n2'], { kind: 'jump', ms: FIRST })
@@ -179,7 +179,7 @@ describe('the clocks of a docker cluster', () => {
     await clocks().clear('jump')
   })
 
-  it('jump while processes begin and end all the time', async () => {
+  it('jump while processes constantly start and exit', async () => {
     const storm = 'for n in 1 2 3 4; do (while [ -e /tmp/storm ]; do /bin/true; done) & done; wait'
     const running = sh('n2', `touch /tmp/storm; ${storm}`)
     try {
@@ -194,8 +194,8 @@ describe('the clocks of a docker cluster', () => {
     expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
   })
 
-  it('are refused, with the reason, in a process that somebody else traces', async () => {
-    // Says by a file that it is traced (what it prints is read only when it ends), and is so until that is removed.
+  it('cannot be shifted in a process that already has a tracer, and the error says why', async () => {
+    // Creates a file once it is traced (its output is read only at exit), and stays traced until the file is removed.
     const traced = [
       // The parent becomes the tracer. Without a fork that can still be runc, which ends the tracing when it exits.
       'if (my $child = fork) { 1 while waitpid($child, 0) > 0; exit }',
@@ -215,7 +215,7 @@ describe('the clocks of a docker cluster', () => {
     expect((await says('n2')).wallMs).toBeCloseTo(0, 0)
   })
 
-  it('are refused in a node that runs a program in an emulator', async () => {
+  it('cannot be shifted in a node that runs a program in an emulator', async () => {
     // The program waits for ever, in pause or in ppoll.
     const [other, code] = isArm()
       ? ['x86_64', 'mov $34, %eax; syscall']
@@ -234,7 +234,7 @@ describe('the clocks of a docker cluster', () => {
     }
   })
 
-  it('bear hundreds of changes under four threads that ask for nothing but the time', async () => {
+  it('survive hundreds of changes while four threads read the time in a loop', async () => {
     const { pid } = await cluster.processes!.state('n1')
     const before = await says('n1')
     for (let cycle = 0; cycle < CYCLES; cycle++) {
@@ -251,14 +251,15 @@ describe('the clocks of a docker cluster', () => {
 
 describe('the shims', () => {
   for (const name of ['x64', 'arm64'] as const)
-    it(`of ${name} are what their source says`, async () => {
+    it(`of ${name} match their assembly source`, async () => {
       const { file, tools } = sources[name]
       const printed = await sh('n2', assembleCommand(`/src/${file}`, tools))
       expect(parseShim(printed)).toEqual(shims[name])
     })
 
-  it('of x64 tell what the model tells', () => drive('x64', isArm() ? 'qemu-x86_64 ' : ''))
-  it('of arm64 tell what the model tells', () => drive('arm64', isArm() ? '' : 'qemu-aarch64 '))
+  it('of x64 return the same times as shiftTime', () => drive('x64', isArm() ? 'qemu-x86_64 ' : ''))
+  it('of arm64 return the same times as shiftTime', () =>
+    drive('arm64', isArm() ? '' : 'qemu-aarch64 '))
 })
 
 interface Case {
@@ -269,7 +270,7 @@ interface Case {
   readonly bytes: Buffer
 }
 
-/** Every clock, with shifts of all sizes; a fixed seed, so that a failure repeats. */
+/** Cases for every clock ID, with shifts of all sizes. The seed is fixed, so that a failure reproduces. */
 function randomCases(): readonly Case[] {
   const draw = random(4)
   const big = (limit: number): bigint => BigInt(Math.round((draw.float() * 2 - 1) * limit))
@@ -297,7 +298,7 @@ function randomCases(): readonly Case[] {
   })
 }
 
-/** Links the shim, with a real clock that says what it is told to, and compares every answer. */
+/** Links the shim against a stub for the real clock, and compares every result with `shiftTime`. */
 const drive = async (name: 'x64' | 'arm64', run: string): Promise<void> => {
   const { tools } = sources[name]
   const { labels } = shims[name]

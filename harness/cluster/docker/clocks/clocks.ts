@@ -1,12 +1,12 @@
 /**
- * Shifts the clocks of nodes from outside, with nothing in their images. A process reads the time by code in a page
- * that the kernel maps into it (the vDSO), and a tracer may write there: the first write gives the process a page of
- * its own. Forked children inherit the page, but a process that executes another program gets a fresh one. So while a
- * clock is shifted, all processes of the nodes are checked every 30 ms, and new ones are patched.
+ * Shifts the clocks of nodes from outside, without adding anything to their images. A process reads the time by calling the
+ * vDSO, code that the kernel maps into it. A tracer may write to that code, and copy-on-write then gives the process a
+ * private copy. Forked children inherit the patch, but exec maps a fresh vDSO. So while a clock is shifted, all processes of
+ * the node are scanned every 30 ms, and new ones are patched.
  *
- * Not shifted are system calls that bypass the vDSO, waits for an absolute time, and times of files. One risk is
- * accepted: a signal handler that interrupts a thread within the first bytes of a patched function and returns there
- * later.
+ * The patch does not affect system calls that bypass the vDSO, waits for an absolute time, or file timestamps. We accept one
+ * risk: a signal handler may interrupt a thread within the first bytes of a function, and return there after they are
+ * patched.
  */
 
 import { EnvironmentError, messageOf } from '../../../errors.ts'
@@ -47,7 +47,7 @@ interface ClockParts {
 }
 
 interface RunningClocks extends Clocks {
-  /** Ends the watching; nothing may follow. */
+  /** Stops scanning for new processes. No other method may be called afterwards. */
   close(): void
 }
 
@@ -59,7 +59,7 @@ class NodeClocks implements RunningClocks {
   readonly #names: readonly string[]
   readonly #skews = new Map<string, NodeSkews>()
   #patch: Promise<VdsoPatch> | undefined
-  /** Nothing may read what another change has written half. */
+  /** Serializes reads and changes, so that none sees a half-written patch. */
   readonly #inTurn = oneAtATime()
   #watching: NodeJS.Timeout | undefined
   #warned: string | undefined
@@ -117,7 +117,7 @@ class NodeClocks implements RunningClocks {
         withinMs: said.withinMs + (after - before) / 2,
       }
     } catch {
-      // Stopped, cut off or busy. The processes' memory is evidence too.
+      // The node is stopped, partitioned or busy. The memory of its processes still provides evidence.
       return undefined
     }
   }
@@ -132,7 +132,7 @@ class NodeClocks implements RunningClocks {
     return Number((await this.#parts.agent.readTime()).wall / 1000n) / 1000
   }
 
-  /** The patch would look like evidence even in a process that never calls that code. */
+  /** Rejects a node with a process that never calls the patched code: the patch would falsely show its clock as shifted. */
   async #refuseUnshiftable(node: string): Promise<void> {
     const container = describeContainer(findNode(this.#parts.nodes, node))
     const found = await this.#memory.findUnshiftable(container)
@@ -158,7 +158,7 @@ class NodeClocks implements RunningClocks {
     })
   }
 
-  /** Checks the processes again and again while a clock is shifted. */
+  /** Rescans the processes periodically while any clock is shifted. */
   #watch(): void {
     clearTimeout(this.#watching)
     const shifted = [...this.#skews].flatMap(([node, { now }]) => (now.length > 0 ? [node] : []))
@@ -202,6 +202,6 @@ class NodeClocks implements RunningClocks {
   }
 }
 
-/** As `vdso.pl` expects it. */
+/** Identifies a container in the format that `vdso.pl` expects. */
 const describeContainer = ({ containerId, isAttached, networkPid }: DockerNode): string =>
   `${containerId}/${isAttached ? 'first' : 'holder'}/${networkPid}`

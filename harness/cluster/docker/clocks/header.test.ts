@@ -17,14 +17,14 @@ const set = (skew: SetSkew['skew'], s = 0, scope = {}): SetSkew => ({
   scope,
   since: since(s),
 })
-/** ms ahead at a second. */
+/** How far the clock is ahead at second `s`, in ms. */
 const ahead = (skews: Skews, s: number) => {
   const t = since(s).wall
   return Number(shiftTime(t, shiftOf(skews, 'wall')) - t) / 1e6
 }
 
 describe('a header', () => {
-  test('says in the slot that counts what it was given', () => {
+  test('decodes to the shifts in its active slot', () => {
     fc.assert(
       fc.property(fc.nat(1000), shift, shift, (counter, wall, monotonic) => {
         const shifts = { wall, monotonic }
@@ -34,7 +34,7 @@ describe('a header', () => {
     )
   })
 
-  test('changes in the slot that did not count and in its first byte alone', () => {
+  test('is updated in its inactive slot and its counter, while the active slot stays the same', () => {
     const [first, second] = [set({ kind: 'jump', ms: 1 }), set({ kind: 'jump', ms: 2 })]
     const before = replaceSkew(unskewed, 'jump', first)
     const after = replaceSkew(before, 'jump', second)
@@ -46,12 +46,12 @@ describe('a header', () => {
   })
 })
 
-describe('the time told', () => {
-  test('never lies before the first', () => {
+describe('the shifted time', () => {
+  test('is never negative', () => {
     expect(shiftTime(5n, { ...noShift, offset: -10n })).toBe(0n)
   })
 
-  test('is ahead by the sum of all skews, whichever came first', () => {
+  test('is ahead by the sum of all skews, in any order', () => {
     const jump = set({ kind: 'jump', ms: 1000 }, 3)
     const drift = set({ kind: 'drift', ppm: 100_000 }, 10)
     const strobe = set({ kind: 'strobe', ms: 50, periodMs: 2000 }, 20)
@@ -68,7 +68,7 @@ describe('the time told', () => {
     }
   })
 
-  test('reaches monotonic clocks, and processes, that are meant', () => {
+  test('applies only to the clocks and processes in the scope of the skew', () => {
     const skews = replaceSkew(
       unskewed,
       'jump',

@@ -1,15 +1,15 @@
 /**
- * The data that the code in a process reads (`asm/*.s`): two slots, of which one counts, with the shifts of the
- * process' clocks. The same arithmetic is here too, to read a process' clock from outside.
+ * The header that the shim (`asm/*.s`) reads: two slots with the shifts of the process's clocks, and a counter that selects
+ * the active slot. `shiftTime` repeats the shim's arithmetic, so that a process's clock can be read from outside.
  */
 
-/** How one kind of clock is shifted: ns, and rates in parts of 2^-32. All zeros mean no shift. */
+/** How one kind of clock is shifted. Times are in ns, and the rate is in units of 2^-32. All zeros mean no shift. */
 export interface Shift {
   /** The true time at which rate and strobe begin. */
   readonly t0: bigint
   readonly offset: bigint
   readonly rate: bigint
-  /** The amplitude is added for this long, then left out for as long; 0 means never. */
+  /** Half the strobe's cycle: the amplitude is added for this long, then left out for as long. 0 means no strobe. */
   readonly half: bigint
   readonly amplitude: bigint
 }
@@ -25,10 +25,10 @@ export const noShifts: Shifts = { wall: noShift, monotonic: noShift }
 
 const RECORD_BYTES = 48
 const SLOTS_AT = 16
-/** The counter, the name and two slots of two records. */
+/** The counter, the magic string and two slots of two records each. */
 export const HEADER_BYTES = SLOTS_AT + 4 * RECORD_BYTES
 
-/** Slot `counter & 1` counts; the other one holds the previous shifts. */
+/** Slot `counter & 1` is active; the other one holds the previous shifts. */
 export const encodeHeader = (counter: number, now: Shifts, before: Shifts): Buffer => {
   const header = Buffer.alloc(HEADER_BYTES)
   header[0] = counter & 0xff

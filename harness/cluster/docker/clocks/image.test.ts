@@ -6,7 +6,7 @@ const PAGE = 4096
 const X64 = { machine: 62, names: ['__vdso_clock_gettime', '__vdso_gettimeofday', '__vdso_time'] }
 const ARM64 = { machine: 183, names: ['__kernel_clock_gettime', '__kernel_gettimeofday'] }
 
-/** An ELF image with functions at 0x800, 0x840 …, code that ends at `end`, and perhaps something behind it. */
+/** An ELF image with functions at 0x800, 0x840 …, code that ends at `end`, and `behind` bytes of other data after it. */
 const elf = (
   { machine, names }: typeof X64,
   { end = 0xa00, behind = 0 }: { end?: number; behind?: number } = {},
@@ -58,7 +58,7 @@ const scanned = (image: Buffer, ranges: ReturnType<typeof vdsoPatch>['ranges']) 
 describe('the patch of a vDSO', () => {
   for (const [name, kind] of Object.entries({ X64, ARM64 }))
     for (const behind of [0, 0x200, 0x400])
-      test(`is seen, and undone without a trace: ${name}, ${behind} bytes behind the code`, () => {
+      test(`is detected by a scan and can be undone: ${name}, ${behind} bytes after the code`, () => {
         const image = elf(kind, { behind })
         const patch = vdsoPatch(image)
         expect(scanned(image, patch.ranges)).toEqual(patch.untouched)
@@ -72,24 +72,24 @@ describe('the patch of a vDSO', () => {
         expect(restored.subarray(0, 0xa00)).toEqual(image.subarray(0, 0xa00))
       })
 
-  test('lies behind all that the kernel put there, where there is room', () => {
+  test('is placed after all existing data if there is room', () => {
     const [first] = vdsoPatch(elf(X64, { behind: 0x200 })).ranges
     expect(first).toEqual({ from: 0xc00, length: HEADER_BYTES })
   })
 
-  test('lies over the table of sections where there is none', () => {
+  test('overwrites the section table if there is no other room', () => {
     const [first] = vdsoPatch(elf(X64, { end: 0xa00, behind: 0x5f0 })).ranges
     expect(first).toEqual({ from: 0xa00, length: HEADER_BYTES })
   })
 
-  test('changes what a process holds in one slot and its first byte', () => {
+  test('can be updated in place to a new header', () => {
     const patch = vdsoPatch(elf(X64))
     const next = encodeHeader(2, { ...noShifts, wall: { ...noShifts.wall, offset: 7n } }, noShifts)
     const image = apply(apply(elf(X64), patch.install(header)), patch.update(next))
     expect(scanned(image, patch.ranges)).toEqual(patch.patched(next))
   })
 
-  test('keeps threads out of the bytes that a jump covers, and lets them stand on its first', () => {
+  test('marks the overwritten bytes as unsafe for threads, except for the first byte', () => {
     expect(vdsoPatch(elf(X64)).windows).toEqual([
       { from: 0x801, length: 4 },
       { from: 0x841, length: 4 },
@@ -98,7 +98,7 @@ describe('the patch of a vDSO', () => {
     expect(vdsoPatch(elf(ARM64)).windows).toEqual([])
   })
 
-  test('is refused where there is no room, no clock, or another processor', () => {
+  test('fails if there is no room or no clock function, or the processor is unsupported', () => {
     expect(() => vdsoPatch(elf(X64, { end: 0xe00 }))).toThrow(/512 free bytes where \d+ are needed/)
     expect(() => vdsoPatch(elf({ machine: 62, names: ['getcpu'] }))).toThrow(/no __vdso_clock_get/)
     expect(() => vdsoPatch(elf({ machine: 243, names: [] }))).toThrow(/x86-64 and arm64/)

@@ -1,6 +1,12 @@
 /**
- * Reads the vDSO of this machine's kernel, and computes what to write into a process' copy of it. All processes have
- * the same image, at different addresses.
+ * Parses the kernel's vDSO, and computes the writes that patch a process's copy of it. All processes have the same image, at
+ * different addresses.
+ *
+ * The patch is an inline hook. The shim is copied into the unused end of the image, and the first bytes of each clock
+ * function are overwritten with a jump to it. The shim gets the true time through a trampoline, and applies the shifts in
+ * its header:
+ *
+ * caller → clock_gettime (jump) → shim → trampoline (the overwritten instructions) → rest of clock_gettime
  */
 import { EnvironmentError } from '../../../errors.ts'
 import type { Change, Range } from '../memory.ts'
@@ -14,15 +20,15 @@ export interface VdsoPatch {
   readonly untouched: Buffer
   /** Those bytes in a patched one. */
   patched(header: Buffer): Buffer
-  /** The header in those bytes; undefined if the functions do not jump to the shim. */
+  /** Extracts the header from those bytes; undefined if the functions do not jump to the shim. */
   headerIn(bytes: Buffer): Buffer | undefined
-  /** The first bytes of functions, in which no thread may be while they are written. */
+  /** The ranges in which no thread may be stopped while the jumps are written: it would resume in the middle of a jump. */
   readonly windows: readonly Range[]
   /** To be written with all threads stopped. */
   install(header: Buffer): readonly Change[]
   /** Restores the functions. The shim stays for threads that execute it, but shifts nothing any more. */
   remove(): readonly Change[]
-  /** Replaces the header while the process runs: fills the other slot, then counts the first byte up. */
+  /** Replaces the header while the process runs: fills the inactive slot, then increments the counter to switch to it. */
   update(header: Buffer): readonly Change[]
 }
 
@@ -32,7 +38,7 @@ interface Entry {
   readonly jump: Buffer
 }
 
-/** @throws EnvironmentError when this kernel's vDSO cannot be patched, and why */
+/** @throws EnvironmentError with the reason, if this kernel's vDSO cannot be patched */
 export const vdsoPatch = (image: Buffer): VdsoPatch => {
   const { architecture, symbols, end } = parse(image)
   const { shim } = architecture
@@ -83,7 +89,7 @@ export const vdsoPatch = (image: Buffer): VdsoPatch => {
   }
 }
 
-/** Behind everything in the image. If that leaves no room, over the table of sections, which only debuggers read. */
+/** Places the shim after all data in the image or, if there is no room, over the section table, which only debuggers read. */
 const placeFor = (code: Buffer, image: Buffer, end: number): number => {
   const used = image.findLastIndex((byte) => byte !== 0) + 1
   const at = [Math.max(used, end), end]
@@ -95,7 +101,7 @@ const placeFor = (code: Buffer, image: Buffer, end: number): number => {
   )
 }
 
-/** Lets the shim's `real` do what the function did before it was patched. */
+/** Fills the shim's `real` with a trampoline to the original function, or else with the system call. */
 const withReal = (
   code: Buffer,
   { real, shim, moved, systemCall }: Architecture,
@@ -113,7 +119,7 @@ const withReal = (
 interface Parsed {
   readonly architecture: Architecture
   readonly symbols: ReadonlyMap<string, number>
-  /** Where the loaded code ends; behind it the last page is empty. */
+  /** The end of the loaded segment. The rest of its last page is not needed at run time. */
   readonly end: number
 }
 
@@ -152,7 +158,7 @@ const parse = (image: Buffer): Parsed => {
   const strings = tables.get(STRING_TABLE) ?? 0
   const table = tables.get(SYMBOL_TABLE) ?? 0
   const hash = tables.get(HASH)
-  // Without a hash table, which has their number, the symbols end where the strings begin.
+  // The hash table gives the number of symbols. Without one, the symbols end where the strings begin.
   const count = hash === undefined ? (strings - table) / SYMBOL_BYTES : image.readUInt32LE(hash + 4)
   const symbols = new Map<string, number>()
   for (let n = 0; n < count; n++) {

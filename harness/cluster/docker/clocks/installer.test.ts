@@ -6,7 +6,7 @@ import { headerOf, type NodeSkews, replaceSkew, unskewed } from './skews.ts'
 
 const C = 'c'.repeat(64)
 
-/** Bytes stand for themselves: an untouched process holds `-`, a patched one its header. */
+/** A trivial patch: the memory of an unpatched process is `-`, and that of a patched process is its header. */
 const patch: VdsoPatch = {
   ranges: [],
   untouched: Buffer.from('-'),
@@ -22,7 +22,7 @@ interface Toy {
   bytes: Buffer
   name?: string
   base?: number
-  /** What to answer instead of writing, once each. */
+  /** The outcomes of the next writes, in order; after them, writes succeed. */
   answers?: string[]
 }
 
@@ -82,7 +82,7 @@ const converge = async (memory: ToyMemory, skews: NodeSkews, previous?: NodeSkew
 }
 
 describe('the installer', () => {
-  test('patches new processes with their threads stopped, and changes patched ones as they run', async () => {
+  test('stops new processes to patch them, and updates patched processes while they run', async () => {
     const memory = new ToyMemory(
       new Map([
         [1, holding(first)],
@@ -94,13 +94,13 @@ describe('the installer', () => {
     expect(memory.processes.get(2)!.bytes).toEqual(headerOf(second, 'toy'))
   })
 
-  test('stops a process that holds anything else than it should', async () => {
+  test('stops and repatches a process that has missed an update', async () => {
     const third = replaceSkew(second, 'jump', at(3))
     const memory = new ToyMemory(new Map([[1, holding(first)]]))
     expect(await converge(memory, third, second)).toEqual(['patch 1 ok'])
   })
 
-  test('takes the patch away from all, also when it remembers nothing of it', async () => {
+  test('removes the patch, even if it has no record of installing it', async () => {
     const memory = new ToyMemory(
       new Map([
         [1, holding(second)],
@@ -113,7 +113,7 @@ describe('the installer', () => {
     expect(forgetful.processes.get(1)!.bytes).toEqual(patch.untouched)
   })
 
-  test('tries again when a thread is in the way, and lets processes end', async () => {
+  test('retries when a thread is in the way, and tolerates processes that exit', async () => {
     const memory = new ToyMemory(
       new Map([
         [1, fresh({ answers: ['busy', 'changed'] })],
@@ -128,7 +128,7 @@ describe('the installer', () => {
     ])
   })
 
-  test('asks to trace where the kernel admits writes to nobody else', async () => {
+  test('falls back to ptrace if the kernel allows only a tracer to write', async () => {
     const memory = new ToyMemory(new Map([[1, holding(first)]]), false)
     expect(await converge(memory, second, first)).toEqual(['patch 1 ok'])
   })
@@ -145,7 +145,7 @@ describe('the installer', () => {
     ])
   })
 
-  test('names the process that it cannot reach, and why', async () => {
+  test('reports which process it cannot patch, and why', async () => {
     const traced = new ToyMemory(
       new Map([[7, fresh({ answers: ['cannot be traced: Operation not permitted'] })]]),
     )

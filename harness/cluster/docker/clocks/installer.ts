@@ -1,7 +1,7 @@
 /**
- * Makes the processes of nodes hold the shifts that they should. Their state is read from their memory every time, so
- * nothing has to be remembered about processes that fork, execute other programs, end or restart. A process is patched
- * with its threads stopped; the shifts of a patched one are changed while it runs.
+ * Reconciles the processes of nodes with the wanted clock shifts. Their state is read from their memory on every pass, so
+ * there is no need to track forks, execs, exits or restarts. A process is patched with its threads stopped; the shifts of a
+ * patched process are updated while it runs.
  */
 import { monotonicMs } from '../../../clock.ts'
 import { EnvironmentError } from '../../../errors.ts'
@@ -9,7 +9,7 @@ import type { Mapped, Memory, Outcomes, Scanned } from '../memory.ts'
 import type { VdsoPatch } from './image.ts'
 import { headerOf, isSkewed, isUniform, type NodeSkews } from './skews.ts'
 
-/** Patching may need retries: a thread may execute the code in question, and new processes start. */
+/** How long to retry. A thread may be executing the bytes to be patched, and new processes keep starting. */
 const CONVERGE_MS = 15_000
 
 /** A node with its container, as `vdso.pl` expects it. */
@@ -17,7 +17,7 @@ export interface Place {
   readonly node: string
   readonly container: string
   readonly skews: NodeSkews
-  /** What its processes should hold already. */
+  /** The skews before this change. A process that still has them can be updated without being stopped. */
   readonly previous?: NodeSkews | undefined
 }
 
@@ -27,7 +27,7 @@ export class Installer {
     private readonly patch: VdsoPatch,
   ) {}
 
-  /** All processes of the places, with what they hold. */
+  /** Lists all processes of these nodes, with the current bytes of their patch ranges. */
   scan(places: readonly Place[]): Promise<readonly Scanned[]> {
     return this.memory.scan(
       this.patch.ranges,
@@ -35,7 +35,7 @@ export class Installer {
     )
   }
 
-  /** Returns when every process holds what it should. @throws EnvironmentError naming one that cannot */
+  /** Returns when every process has the wanted shifts. @throws EnvironmentError naming a process that cannot be patched */
   async converge(places: readonly Place[]): Promise<void> {
     const deadline = monotonicMs() + CONVERGE_MS
     for (let pause = 1; ; pause = Math.min(2 * pause, 20)) {
@@ -49,7 +49,7 @@ export class Installer {
     }
   }
 
-  /** Corrects all wrong processes once, and returns them with the outcomes. */
+  /** Makes one pass: patches every process that differs from the wanted state, and returns the outcome for each. */
   async step(places: readonly Place[]): Promise<readonly Correction[]> {
     const known = places.map(
       ({ container, skews }) =>
@@ -131,7 +131,7 @@ interface Correction {
   readonly reason: string
 }
 
-/** Outcomes that are worth another try. */
+/** Outcomes that lead to another pass instead of an error. */
 const transient = ['ok', 'gone', 'busy', 'changed']
 
 const complaint = ({ process, reason }: Correction, places: readonly Place[]): string => {

@@ -1,6 +1,6 @@
 /**
- * The skews of a node, and the header that its processes get. A drift and a strobe begin at different times, but the
- * shim knows only one: what the drift has gained until then becomes part of the offset.
+ * Combines the skews of a node into the header for its processes. A drift and a strobe begin at different times, but the
+ * shim has only one start time. So the strobe's is used, and the drift accumulated up to that time is added to the offset.
  */
 import type { ClockScope, Skew } from '../../../plugin/capabilities/clocks.ts'
 import { encodeHeader, noShift, type Shift, type Shifts } from './header.ts'
@@ -40,7 +40,7 @@ export const replaceSkew = (
   before: now,
 })
 
-/** Whether any of a node's skews reaches a process of this name. */
+/** Whether any of a node's skews applies to a process of this name. */
 export const isSkewed = ({ now }: NodeSkews, process: string): boolean =>
   now.some((skew) => isMeant(skew, process))
 
@@ -48,7 +48,7 @@ export const isSkewed = ({ now }: NodeSkews, process: string): boolean =>
 export const headerOf = ({ changes, now, before }: NodeSkews, process: string): Buffer =>
   encodeHeader(changes, shiftsOf(now, process), shiftsOf(before, process))
 
-/** Whether every process of the node gets the same. */
+/** Whether every process of the node gets the same header. */
 export const isUniform = ({ now, before }: NodeSkews): boolean =>
   [...now, ...before].every(({ scope }) => scope.process === undefined)
 

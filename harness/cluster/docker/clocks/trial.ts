@@ -1,4 +1,4 @@
-/** Finds out whether clocks can be shifted here: puts a process of the agent an hour ahead, and right again. */
+/** Tests whether clocks can be shifted on this engine: sets a process in the agent an hour ahead, and back again. */
 import { EnvironmentError, messageOf } from '../../../errors.ts'
 import type { Agent } from '../agent.ts'
 import { vdsoPatch } from './image.ts'
@@ -17,7 +17,7 @@ const program = [
 
 const tried = new WeakMap<Agent, Promise<true | string>>()
 
-/** Returns true, or what is missing; tries it once for each agent. */
+/** Returns true, or the reason why clocks cannot be shifted. The result is cached per agent. */
 export const tryClock = (agent: Agent): Promise<true | string> => {
   const answer = tried.get(agent) ?? attempt(agent)
   tried.set(agent, answer)
@@ -47,7 +47,7 @@ const attempt = async (agent: Agent): Promise<true | string> => {
   }
 }
 
-/** Returns when the process shows the right time. */
+/** Calls `put` until the process reports a time that is `aheadMs` ahead, to within 3 s. */
 const awaitOffset = async (
   agent: Agent,
   aheadMs: number,

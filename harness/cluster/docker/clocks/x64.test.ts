@@ -5,7 +5,7 @@ const bytes = (hex: string) => Buffer.from(hex.replaceAll(' ', '').padEnd(64, '9
 const FROM = 0x1000
 const AT = 0x1800
 
-/** What the code does at its new place, less the jump back, and where that goes. */
+/** The relocated code without the jump back, and the offset in the original function at which that jump lands. */
 const movedTo = (hex: string) => {
   const code = moved(FROM, AT, bytes(hex))
   if (code === undefined) return undefined
@@ -16,22 +16,22 @@ const movedTo = (hex: string) => {
 }
 
 describe('an x86-64 function', () => {
-  test('is left by a jump of five bytes', () => {
+  test('is redirected by a five-byte jump', () => {
     expect(jump(FROM, AT).toString('hex')).toBe('e9fb070000')
     expect(jump(AT, FROM).toString('hex')).toBe('e9fbf7ffff')
   })
 
-  test('that keeps a frame pointer can be moved', () => {
+  test('that sets up a frame pointer can be relocated', () => {
     // push %rbp; mov %rsp,%rbp; push %r14 (Linux 6.18)
     expect(movedTo('55 4889e5 4156 53')).toEqual({ code: '554889e54156', covers: 6 })
   })
 
-  test('that begins with a landing pad can be moved', () => {
+  test('that begins with a landing pad can be relocated', () => {
     expect(movedTo('f30f1efa 55 4889e5')).toEqual({ code: 'f30f1efa55', covers: 5 })
   })
 
-  test('keeps the goals of its branches', () => {
-    // cmp $0x17,%edi; ja +0x40: with the long distance, from its new place.
+  test('keeps its branch targets when it is relocated', () => {
+    // cmp $0x17,%edi; ja +0x40. The jump gets a 32-bit displacement, relative to its new address.
     const near = movedTo('83ff17 7740 90')
     const distance = FROM + 5 + 0x40 - (AT + 3 + 6)
     const far = Buffer.alloc(4)
@@ -45,7 +45,7 @@ describe('an x86-64 function', () => {
     })
   })
 
-  test('may use numbers and memory, with every way to address it', () => {
+  test('that uses immediates or position-independent memory operands is copied unchanged', () => {
     for (const code of [
       'b801000000', // mov $1,%eax
       '4883ec18 90', // sub $0x18,%rsp; nop
@@ -61,7 +61,7 @@ describe('an x86-64 function', () => {
     }
   })
 
-  test('that reads memory relative to itself, or is unknown, cannot be moved', () => {
+  test('with a RIP-relative operand or an unknown instruction cannot be relocated', () => {
     for (const code of ['488d35 00010000', '8b05 00010000', 'e800010000', '0f01f9 90 90', 'c3'])
       expect(moved(FROM, AT, bytes(code))).toBeUndefined()
   })

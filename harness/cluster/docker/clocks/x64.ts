@@ -1,7 +1,12 @@
 /**
- * Moves the first instructions of an x86-64 function elsewhere. It knows those that compilers begin
- * functions with; jumps among them get another distance. Anything else, and whatever reads memory
- * relative to its own place, cannot be moved.
+ * Hooks an x86-64 function and relocates its first instructions into a trampoline.
+ *
+ * The hook is a five-byte jump. Instructions vary in length, so they are decoded until at least five bytes are covered,
+ * copied, and followed by a jump back. Conditional jumps get a new 32-bit displacement. Only the instructions that compilers
+ * use in prologues are known; any other, or a RIP-relative operand, makes the relocation fail.
+ *
+ * Example: `push %rbp; mov %rsp,%rbp; push %r14` takes 1 + 3 + 2 bytes, so the trampoline is those six bytes and a jump to
+ * offset 6 of the function.
  */
 
 const JUMP_BYTES = 5
@@ -9,7 +14,10 @@ const JUMP_BYTES = 5
 /** `jmp` from one address (or offset) to another. */
 export const jump = (from: number, to: number): Buffer => withDistance([0xe9], from, to)
 
-/** The code at `from`, to be run at `at`, as far as a jump covers it; undefined when it cannot be moved. */
+/**
+ * A trampoline for address `at`: the instructions that the jump overwrites, then a jump back. Undefined if that is
+ * impossible.
+ */
 export const moved = (from: number, at: number, old: Buffer): Buffer | undefined => {
   const parts: Buffer[] = []
   let read = 0
@@ -29,7 +37,7 @@ export const moved = (from: number, at: number, old: Buffer): Buffer | undefined
   return Buffer.concat([...parts, jump(at + written, from + read)])
 }
 
-/** An instruction that ends in a distance of 32 bits from its own end. */
+/** Encodes an instruction with a 32-bit displacement, which is relative to the end of the instruction. */
 const withDistance = (code: readonly number[], from: number, to: number): Buffer => {
   const bytes = Buffer.alloc(code.length + 4)
   bytes.set(code)
@@ -37,7 +45,7 @@ const withDistance = (code: readonly number[], from: number, to: number): Buffer
   return bytes
 }
 
-/** A conditional jump: its code in the long form, and where it goes from its own start. */
+/** Decodes a conditional jump: the opcode of its long form, its length, and its target relative to its start. */
 const branchOf = (
   bytes: Buffer,
 ): { readonly code: number; readonly length: number; readonly to: number } | undefined => {
@@ -47,35 +55,35 @@ const branchOf = (
   return { code: second, length: 6, to: 6 + bytes.readInt32LE(2) }
 }
 
-/** Opcodes followed by a ModRM byte (registers or memory) → the bytes of the number behind it. */
+/** Maps opcodes that take a ModRM byte to the size of their immediate operand. */
 const withModRm = new Map<number, number>([
   ...[0x01, 0x03, 0x09, 0x0b, 0x21, 0x23, 0x29, 0x2b, 0x31, 0x33, 0x39, 0x3b].map(
     (code) => [code, 0] as const,
   ),
   // test, mov, lea, movslq
   ...[0x85, 0x89, 0x8b, 0x8d, 0x63].map((code) => [code, 0] as const),
-  // add, sub, and, cmp … with a number; mov of a number; shifts
+  // add, sub, and, cmp … with an immediate; mov of an immediate; shifts
   [0x83, 1],
   [0x81, 4],
   [0xc7, 4],
   [0xc1, 1],
 ])
 
-/** The length of an instruction that means the same everywhere, or undefined. */
+/** The length of a known position-independent instruction; otherwise undefined. */
 const plainLength = (bytes: Buffer): number | undefined => {
   if (bytes.readUInt32BE(0) === 0xf30f1efa) return 4 // endbr64
   const prefix = bytes[0]! >> 4 === 4 ? 1 : 0 // REX
   const code = bytes[prefix]!
   if (code >> 4 === 5) return prefix + 1 // push, pop
   if (code === 0x90) return prefix + 1 // nop
-  if (code >> 3 === 0xb8 >> 3 && prefix === 0) return 5 // mov of a number
+  if (code >> 3 === 0xb8 >> 3 && prefix === 0) return 5 // mov of an immediate
   const behind = withModRm.get(code)
   if (behind === undefined) return undefined
   const operand = operandLength(bytes.subarray(prefix + 1))
   return operand === undefined ? undefined : prefix + 1 + operand + behind
 }
 
-/** The length of a ModRM byte with what belongs to it; undefined where it is relative to its own place. */
+/** The length of a ModRM byte with its SIB byte and displacement; undefined for a RIP-relative operand. */
 const operandLength = ([modRm = 0, sib = 0]: Buffer): number | undefined => {
   const mode = modRm >> 6
   const base = modRm & 7

@@ -5,7 +5,7 @@ import type { Endpoint, SocketEndpoint, SshEndpoint, TcpEndpoint } from './endpo
 import { findProduct } from './products.ts'
 import { SshFailure } from './ssh.ts'
 
-/** A server has answered, but not as an engine does. */
+/** A server answered, but not like a Docker engine. */
 export class WrongAnswer extends Error {
   constructor(
     readonly firstLine: string,

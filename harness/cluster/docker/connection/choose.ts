@@ -1,6 +1,6 @@
 /**
- * Which engine the user means. The order is that of `docker`: DOCKER_HOST, DOCKER_CONTEXT, then the current context.
- * Podman's CONTAINER_HOST comes next. Only if nothing names an engine are the usual sockets tried.
+ * Chooses the container engine, with the same precedence as `docker`: DOCKER_HOST, DOCKER_CONTEXT, then the current context.
+ * Podman's CONTAINER_HOST comes next. The well-known sockets are tried only if none of these is set.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ import {
   type Tls,
 } from './endpoint.ts'
 
-/** The variables that take part in the choice. */
+/** The environment variables that affect the choice. */
 const VARIABLES = [
   'DOCKER_HOST',
   'DOCKER_CONTEXT',
@@ -62,7 +62,7 @@ const findHome = (): string => {
 
 export type Candidates = readonly [Endpoint, ...Endpoint[]]
 
-/** The one engine that the user has named, or else the usual places in order. @throws NoEngine for a wrong setting */
+/** The engine that the user has configured, or else the well-known sockets in order. @throws NoEngine for an invalid setting */
 export const listCandidates = (machine: Machine): Candidates => {
   const { env } = machine
   if (env.DOCKER_HOST) return [endpointAt(env.DOCKER_HOST, 'DOCKER_HOST', machine)]
@@ -84,7 +84,7 @@ export const listCandidates = (machine: Machine): Candidates => {
   ]
 }
 
-/** An address with the TLS settings of the variables. @throws NoEngine */
+/** Parses an address, with TLS settings from the environment variables. @throws NoEngine */
 export const endpointAt = (address: string, source: string, machine: Machine): Endpoint =>
   parseAddress(address, { source, readTls: () => readTlsOfVariables(machine) })
 
@@ -115,7 +115,7 @@ const usualSockets = ({ env, platform, home, temp, uid }: Machine): readonly str
 
 const configFolder = ({ env, home }: Machine): string => env.DOCKER_CONFIG ?? join(home, '.docker')
 
-/** `docker`, too, goes on without a file that it cannot read. */
+/** Ignores an unreadable file, as `docker` does. */
 const readJson = (file: string) => {
   try {
     return JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''))

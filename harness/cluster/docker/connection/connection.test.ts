@@ -64,7 +64,7 @@ describe('the engine is the one that docker would use', () => {
     [{ DOCKER_HOST: ' tcp://:12 ' }, 'tcp://localhost:12'],
     [{ DOCKER_CONFIG: '/nowhere', DOCKER_TLS: '1' }, 'tcp://localhost:2376'],
     [{ DOCKER_CONFIG: '/nowhere', CONTAINER_HOST: 'unix:///podman.sock' }, 'unix:///podman.sock'],
-  ])('%j names %s and no other', (env, address) => {
+  ])('%j selects only %s', (env, address) => {
     expect(candidates(env).map((one) => one.address)).toEqual([address])
   })
 
@@ -106,7 +106,7 @@ it.each([
   ['darwin', 'unix:///Users/me/.colima/default/docker.sock', 'ECONNREFUSED', /"colima start"/],
   ['linux', 'unix://', 'ENOENT', /^no Docker engine answers at .*install-docker\.sh$/],
   ['linux', 'unix://', 'EACCES', /^permission denied on .*usermod -aG docker/],
-] as const)('the advice on %s for %s after %s fits', (platform, address, code, advice) => {
+] as const)('on %s, the advice for %s fits the error %s', (platform, address, code, advice) => {
   expect(explain(parseAddress(address), { code }, platform)).toMatch(advice)
 })
 
@@ -131,7 +131,7 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
   }
   const askName = async () => (await attempt('ask', () => openEngine().info())).Name
 
-  it('passes over a stale socket, and then stays with the engine that it has found', async () => {
+  it('skips a stale socket, and never switches away from the engine that it found', async () => {
     const stale = await serve('stale.sock')
     mkdirSync(join(home, '.docker/run'), { recursive: true })
     linkSync(join(home, 'stale.sock'), join(home, '.docker/run/docker.sock'))
@@ -160,13 +160,13 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     [{ OSType: 'windows' }, 200, 'runs Windows containers'],
     [{ 'API-Version': '1.9' }, 404, 'has API version 1.9, but schism needs 1.41'],
     [{}, 502, 'it answers "HTTP/1.1 502 Bad Gateway"'],
-  ])('is refused if the ping brings %j and status %i', async (headers, status, message) => {
+  ])('is refused if the ping returns %j and status %i', async (headers, status, message) => {
     await serve('engine.sock', headers, status)
     vi.stubEnv('DOCKER_HOST', `unix://${home}/engine.sock`)
     expect(await whyNoEngine()).toContain(message)
   })
 
-  it('fails if an answer breaks off', async () => {
+  it('fails if a response is cut short', async () => {
     const server = (await serve('engine.sock')).removeAllListeners('request')
     server.on('request', ({ method }, response) =>
       method === 'HEAD' ? response.end() : response.write('{', () => response.destroy()),
@@ -216,7 +216,7 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     vi.stubEnv('DOCKER_HOST', 'ssh://me@host:2222/run/engine.sock')
   }
 
-  it('by SSH serves many requests with few logins, and retries a dropped login', async () => {
+  it('over SSH serves many requests with few logins, and retries a dropped login', async () => {
     fakeSsh(String.raw`
       mkdir ${home}/dropped 2>/dev/null && echo 'kex_exchange_identification: Connection closed' >&2 && exit 255
       mkdir ${home}/first 2>/dev/null || exec cat 3>&1 >/dev/null
@@ -240,7 +240,7 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     ],
     ['echo docker: not found >&2; exit 127', /docker: not found; ".* host docker .* version" must/],
     ['echo Welcome; exec cat', /it answers "Welcome"; the shell on the server must print nothing/],
-  ])('by SSH says what to do after: %s', async (script, message) => {
+  ])('over SSH fails with advice after: %s', async (script, message) => {
     fakeSsh(script)
     await expect(askName()).rejects.toThrow(message)
   })

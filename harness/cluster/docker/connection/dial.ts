@@ -22,7 +22,7 @@ const OLDEST_API = '1.41'
 const openStream = (endpoint: Endpoint): Connection => {
   if (endpoint.kind === 'socket') return connect(endpoint.path)
   if (endpoint.kind === 'ssh') return new SshStream(endpoint)
-  // Clients' requests go through these connections, so none may wait for the one before. The probes notice a host that has gone.
+  // Client requests use these connections, so Nagle's algorithm is off. Keep-alive probes detect a dead host.
   return openTcp(endpoint).setNoDelay(true).setKeepAlive(true, 10_000)
 }
 
@@ -56,7 +56,7 @@ const awaitReady = (
     watch(stream, settle)
   })
 
-/** A connection to an engine that has answered before. */
+/** Connects to an engine that has already answered a ping. */
 export const dial = (endpoint: Endpoint): Promise<Connection> => {
   // Only an answer shows that ssh has logged in.
   if (endpoint.kind === 'ssh') return dialAndPing(endpoint)
@@ -66,7 +66,7 @@ export const dial = (endpoint: Endpoint): Promise<Connection> => {
 
 const LOGIN_RETRIES = 4
 
-/** A connection on which the engine has answered. @throws NoEngine if the engine is of no use, or the error of the connection */
+/** Connects and pings the engine. @throws NoEngine if the engine is unsuitable, or else the connection's error */
 export const dialAndPing = async (endpoint: Endpoint): Promise<Connection> => {
   for (let retries = 0; ; retries++)
     try {

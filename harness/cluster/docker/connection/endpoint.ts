@@ -50,11 +50,11 @@ export interface AddressContext {
   readonly source?: string
   /** Called only for TCP: `docker` ignores TLS settings for the other kinds. */
   readonly readTls?: () => Tls | undefined
-  /** Podman's own addresses reach `podman` on an SSH server, with this key file if there is one. */
+  /** Set for Podman's addresses: over SSH they run `podman` on the server, and log in with this key file if there is one. */
   readonly podman?: { readonly keyFile: string | undefined }
 }
 
-/** @throws NoEngine that names the forms of an address */
+/** @throws NoEngine listing the valid address formats */
 export const parseAddress = (text: string, context: AddressContext = {}): Endpoint => {
   const [, scheme = 'tcp', rest = ''] = /^(?:(\w+):\/\/)?(.*)$/s.exec(text.trim())!
   const endpoint = parseRest(scheme, rest, context)

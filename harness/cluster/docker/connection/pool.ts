@@ -1,9 +1,9 @@
 /**
- * The connections of this process to one engine. The first request decides which of the candidates that is. The choice
- * then stays, so a run never continues on another engine.
+ * This process's connection pool for one engine. The first request chooses the engine among the candidates. The choice is
+ * final, so a run never continues on another engine.
  *
- * Node's own agent makes a new connection for every request that finds none idle. A login by SSH takes far longer than most
- * requests do, so here a request takes whichever comes first: a new connection, or one that another request has finished with.
+ * Node's own agent opens a new connection for every request that finds none idle. An SSH login takes far longer than most
+ * requests, so here a request takes whichever comes first: a new connection, or one that another request has released.
  */
 import { once } from 'node:events'
 import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
@@ -17,7 +17,7 @@ import { MAX_SILENCE_MS, Watchdog } from './watchdog.ts'
 /** By default, sshd begins to drop connections when 10 have not yet logged in. Other processes need some of those. */
 const LOGINS_AT_ONCE = 3
 
-/** An idle socket is closed before an engine or a proxy would close it, which could hit a request. */
+/** We close an idle socket before the engine or a proxy does, because their close could race with a request. */
 const IDLE_MS = 5000
 
 /** Node's types leave out the method through which every request reaches its agent. */
@@ -56,7 +56,10 @@ export class Pool extends Agent {
     this.on('free', () => this.serve())
   }
 
-  /** dockerode prints the agent of every request for its debug log, even if that is off. All sockets would take milliseconds. */
+  /**
+   * dockerode formats the agent of every request for its debug log, even if that is off. With all sockets, that takes
+   * milliseconds.
+   */
   [inspect.custom](): string {
     return 'Pool'
   }
@@ -80,7 +83,7 @@ export class Pool extends Agent {
       } catch (error) {
         failures.push({ endpoint, error })
       }
-    // An engine that is there but refuses says more than a stale socket, and that says more than a missing one.
+    // Report the most informative failure: an engine that rejects us, then a stale socket, then a missing one.
     const rank = (error: unknown): number => ['ECONNREFUSED', 'ENOENT'].indexOf(codeOf(error))
     const { endpoint, error } = failures.toSorted((a, b) => rank(a.error) - rank(b.error))[0]!
     throw this.describe(endpoint, error)
@@ -122,7 +125,10 @@ export class Pool extends Agent {
     this.serve()
   }
 
-  /** Node calls this for a request that finds no idle connection. `serve` passes one on only if an unused one is there. */
+  /**
+   * Node calls this for a request that finds no idle connection. `serve` hands it such a request only if `unused` is not
+   * empty.
+   */
   override createConnection(): Connection {
     const [connection] = this.unused
     this.unused.delete(connection!)

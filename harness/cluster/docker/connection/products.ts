@@ -1,5 +1,6 @@
 /**
- * The products that provide an engine. Their names decide only which advice a user gets; trials decide what works.
+ * The products that provide an engine. The product affects only the advice in error messages; features are detected by
+ * probes.
  */
 
 export interface Product {
@@ -8,7 +9,7 @@ export interface Product {
   /** Matches the operating system or the name of the engine's host, for when a socket is reached through a link. */
   readonly host?: RegExp
   readonly howToStart: string
-  /** The command that runs another one on the engine's host, if that is a virtual machine. */
+  /** The prefix that runs a command on the engine's host, if that is a virtual machine. */
   readonly shell?: string
   /** What to do about a missing feature of the kernel, if the user cannot change the kernel. */
   readonly howToGetKernel?: string
@@ -50,6 +51,6 @@ const PRODUCTS: readonly Product[] = [
   { socket: /^\/run\/user\//, howToStart: 'run "systemctl --user start docker"' },
 ]
 
-/** @param host what an engine that answers says about its host */
+/** @param host the engine's description of its host, if it has answered */
 export const findProduct = (path: string, host = ''): Product | undefined =>
   PRODUCTS.find((product) => product.socket.test(path) || product.host?.test(host))

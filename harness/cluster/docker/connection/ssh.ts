@@ -8,7 +8,7 @@ import { Duplex } from 'node:stream'
 import { ownTree } from '../../../platform.ts'
 import type { SshEndpoint } from './endpoint.ts'
 
-/** A run opens dozens of connections, so none may ask a question. A server that falls silent is given up after 30 s. */
+/** A run opens dozens of connections, so ssh must never prompt. It gives up on a silent server after 30 s. */
 const OPTIONS = ['BatchMode=yes', 'ConnectTimeout=30', 'ServerAliveInterval=10']
 
 /** `ssh` has ended with an error. The message is the end of its error output. */
@@ -25,7 +25,7 @@ export class SshFailure extends Error {
   }
 }
 
-/** Has as much of a socket's interface as Node's HTTP client uses. */
+/** Implements the part of the socket interface that Node's HTTP client uses. */
 export class SshStream extends Duplex {
   private readonly child: ChildProcessWithoutNullStreams
   private errorOutput = ''
@@ -90,7 +90,7 @@ export class SshStream extends Duplex {
     return this
   }
 
-  /** An idle connection stays, because a new one is expensive. */
+  /** Idle connections stay open, because a new login is expensive. */
   setTimeout(): this {
     return this
   }

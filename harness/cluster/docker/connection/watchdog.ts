@@ -1,12 +1,12 @@
 /**
- * Notices an engine that falls silent, as a frozen virtual machine does. Its connections stay open, and requests cannot have
- * deadlines of their own: a build or the wait for a container may take any time.
+ * Detects an engine that stops responding, as in a frozen virtual machine. Its connections stay open, and requests cannot
+ * have their own timeouts, because a build or a wait for a container may take arbitrarily long.
  */
 import { succeeds } from '../../../promises.ts'
 import type { Connection } from './dial.ts'
 
 const TICK_MS = 5000
-/** Ticks are counted and not timed, so a laptop may sleep. */
+/** Silence is measured in ticks, not in elapsed time, so that a laptop's sleep does not count. */
 const MAX_SILENT_TICKS = 12
 export const MAX_SILENCE_MS = MAX_SILENT_TICKS * TICK_MS
 
@@ -21,7 +21,7 @@ interface WatchedPool {
 export class Watchdog {
   private readonly connections = new Set<Connection>()
   private timer: NodeJS.Timeout | undefined
-  /** Since the last ping was sent; undefined if that ping has ended. */
+  /** Ticks since the pending ping was sent; undefined if no ping is pending. */
   private silentTicks: number | undefined
 
   constructor(private readonly pool: WatchedPool) {}

@@ -1,4 +1,4 @@
-/** Data folders on file systems of their own, on nodes that do nothing but count. */
+/** Tests disk faults on toy nodes, each with its own file system. */
 import { existsSync, readFileSync } from 'node:fs'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -63,14 +63,14 @@ describe('data folders on file systems of their own', () => {
     expect((await disks().list('n1', '**/*')).map(({ path }) => path)).toEqual(['bytes', 'kept'])
   })
 
-  it('keep what a kill alone leaves', async () => {
+  it('lose nothing when the node is only killed', async () => {
     const before = await bytesOf(cluster, 'n3')
     await processes().kill(['n3'])
     await processes().start(['n3'])
     expect(await bytesOf(cluster, 'n3')).toBeGreaterThanOrEqual(before)
   })
 
-  it('answer as they are', async () => {
+  it('report to a probe whether they are writable, full, stalled or failed', async () => {
     expect(await disks().probe('n1')).toBe('written')
     await disks().fill(['n1'])
     expect(await disks().probe('n1')).toBe('ENOSPC')
@@ -86,7 +86,7 @@ describe('data folders on file systems of their own', () => {
     expect(answers).toEqual(['written', 'written', 'written'])
   })
 
-  it('that a running node holds cannot be repaired, and that is said', async () => {
+  it('cannot be repaired while a running node uses them, and the error says so', async () => {
     await disks().fail(['n2'])
     const repair = disks().repair(['n2'])
     await expect(repair).rejects.toThrow(
@@ -99,8 +99,8 @@ describe('data folders on file systems of their own', () => {
   })
 })
 
-describe('a data folder of its own', () => {
-  /** One node as another user in a folder with rights of its own, one in a folder with content. */
+describe('a data folder on its own file system', () => {
+  /** n1 runs as another user in a folder with special permissions; n2 uses a folder that already has content. */
   const system: System = {
     ...toySystem(),
     spec: ({ name }: Peer): NodeSpec =>
@@ -109,7 +109,7 @@ describe('a data folder of its own', () => {
         : { argv: ['sleep', '99'], files: { '/etc/given': 'x' }, dataFolder: '/etc' },
   }
 
-  it('has the content and the rights that a plain volume has', async () => {
+  it('has the same content and permissions as a plain volume', async () => {
     const seen: string[] = []
     for (const wanted of [{}, needs])
       await withCluster({ system, nodes: 2, needs: wanted }, async (cluster) => {
@@ -123,7 +123,7 @@ describe('a data folder of its own', () => {
     expect(seen[1]).toBe(seen[0])
   })
 
-  it('is refused in words where the engine gives no loop devices', async () => {
+  it('is refused with a reason if loop devices are unavailable', async () => {
     const engine = openEngine()
     const { runId } = toyRequest()
     const image = (await findAgentImage(engine, (await imageId(engine, baseImage))!))!
@@ -152,7 +152,7 @@ describe('a killed controller', () => {
     await expect.poll(() => devices.filter(isStillThere), { timeout: 30_000 }).toEqual([])
   })
 
-  it('does so also when its agent was killed first', async () => {
+  it('leaves nothing after a clean, even if its agent was killed too', async () => {
     const { runId } = toyRequest()
     await killController(runId)
     await openEngine().getContainer(`schism-${runId}-agent`).kill()
@@ -164,7 +164,7 @@ describe('a killed controller', () => {
 
 interface Device {
   readonly name: string
-  /** The kernel counts every new disk: the same name may soon be another run's. */
+  /** The kernel's `diskseq`. It identifies the device even if another run reuses the name. */
   readonly sequence: string
 }
 
@@ -181,7 +181,7 @@ const sequenceOf = (name: string): string => readFileSync(`/sys/block/${name}/di
 const isStillThere = ({ name, sequence }: Device): boolean =>
   existsSync(`/sys/block/${name}/loop/backing_file`) && sequenceOf(name) === sequence
 
-/** A process of its own brings a cluster up, freezes its disks under writing nodes, and dies of SIGKILL. */
+/** Starts a cluster in a child process, freezes its disks while the nodes write, and kills the child with SIGKILL. */
 const killController = async (runId: string): Promise<void> => {
   const script = `
     const { dockerCluster } = await import(${JSON.stringify(`${import.meta.dirname}/../docker.ts`)})

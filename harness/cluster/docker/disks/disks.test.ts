@@ -10,7 +10,7 @@ const files = ['b.log', 'a/b/c.db', 'a/.hidden', '.schism-ballast', 'B'].map((pa
 const paths = (glob: string) => matchFiles(files, glob).map(({ path }) => path)
 
 describe('a glob', () => {
-  it('of everything means every file but our own, by path', () => {
+  it('for all files matches every file except those of schism, sorted by path', () => {
     expect(paths('**/*')).toEqual(['B', 'a/.hidden', 'a/b/c.db', 'b.log'])
   })
   it('is relative to the data folder', () => {
@@ -18,31 +18,31 @@ describe('a glob', () => {
     expect(paths('a/**/*.db')).toEqual(['a/b/c.db'])
     expect(paths('/b.log')).toEqual([])
   })
-  it('never reaches our own files', () => {
+  it('never matches the files of schism', () => {
     expect(paths('.schism-*')).toEqual([])
   })
 })
 
 describe('storage', () => {
-  it('is what the neediest fault needs', () => {
+  it('is chosen for the most demanding fault', () => {
     expect(storageFor({})).toBe('plain')
     expect(storageFor({ kill: ['processes'] })).toBe('plain')
     expect(storageFor({ bitflip: ['files', 'processes'] })).toBe('visible')
     expect(storageFor({ 'disk-slow': ['disk-rate'] })).toBe('visible')
     expect(storageFor({ bitflip: ['files'], 'disk-full': ['volume'] })).toBe('own')
   })
-  it('takes no capability where no fault needs one', () => {
+  it('adds a Linux capability only if a fault needs it', () => {
     expect(agentStorage('plain', new Map([['n1', 'v']]), {})).toEqual({ CapAdd: [] })
     expect(agentStorage('visible', new Map(), {}).CapAdd).not.toContain('MKNOD')
   })
 })
 
 describe('the rate that dd prints', () => {
-  it('is bytes in a second', () => {
+  it('is parsed as bytes per second', () => {
     expect(parseRate('131072 bytes (131 kB, 128 KiB) copied, 0.5 s, 262 kB/s\n')).toBe(262_144)
     expect(parseRate('8192 bytes (8.2 kB, 8.0 KiB) copied, 1e-3 s, 8 MB/s')).toBe(8_192_000)
   })
-  it('is missing when it failed', () => {
+  it('is an error if dd failed', () => {
     expect(() => parseRate("dd: failed to open '/x': Input/output error")).toThrow(/^dd said: dd:/)
   })
 })

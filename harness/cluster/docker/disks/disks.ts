@@ -1,6 +1,6 @@
 /**
- * Faults of the nodes' disks. To lose power, fail, hang or fill up, a node needs a file system of its own
- * (`storage.ts`). Its control group can slow down any disk.
+ * Disk faults. Power loss, I/O errors, stalls and full disks need a separate file system for each node (`storage.ts`).
+ * Throttling uses the node's cgroup and works on any disk.
  */
 
 import { EnvironmentError } from '../../../errors.ts'
@@ -13,7 +13,7 @@ import { dataFiles } from './files.ts'
 import { jailOf, mountPointOf, runJailedProgram } from './jail.ts'
 import { mountOptions, thawArgv } from './storage.ts'
 
-/** A write that takes longer is stuck: usual ones take some ms. */
+/** A write that takes longer than this counts as stuck; a normal write takes a few ms. */
 const patienceS = 0.3
 
 export const nodeDisks = (agent: Agent, nodes: readonly DockerNode[]): Disks => ({
@@ -98,7 +98,7 @@ const rates = (agent: Agent, nodes: readonly DockerNode[]): Rates => {
     ])
   const limit = async (node: DockerNode, bytesPerSecond: number): Promise<void> => {
     const pid = await pidOf(node)
-    // A limit ends with the node's control group.
+    // A stopped node has no cgroup, and therefore no limit.
     if (pid > 0) await run('limit', node, pid, bytesPerSecond)
   }
   return {

@@ -1,6 +1,6 @@
 /**
- * Reads and changes files in data folders from the agent, in their jails. A running node sees the changes at its next read, because it
- * has the same page cache.
+ * Reads and changes the files in data folders, from the agent and inside each node's jail. A running node sees a change at
+ * its next read, because it shares the page cache.
  */
 import picomatch from 'picomatch'
 import type { DataFile, Disks } from '../../../plugin/capabilities/disks.ts'
@@ -15,10 +15,10 @@ type Files = Pick<
 /** Prints size and path of every file; files may vanish meanwhile. */
 const listed = ['-ignore_readdir_race', '-type', 'f', '-printf', '%s %P\\0']
 
-/** Files that schism writes there during faults. */
+/** Files that schism itself writes into a data folder during faults. */
 const own = /^\.schism-/
 
-/** Prints the jails whose data has the mark. Without faults that need files, there are no jails. */
+/** Prints the jails whose data is marked as damaged. Jails exist only if a fault needs access to files. */
 const findMarked =
   'for jail; do if [ -x "$jail/enter" ] && "$jail/enter" stat /data/.schism-damaged >/dev/null 2>&1; then echo "$jail"; fi; done'
 
@@ -75,7 +75,7 @@ const parseFiles = (listing: string): readonly DataFile[] =>
     return space < 0 ? [] : [{ path: entry.slice(space + 1), bytes: Number(entry.slice(0, space)) }]
   })
 
-/** Those that a glob means, by path. */
+/** The files that match a glob, sorted by path. */
 export const matchFiles = (files: readonly DataFile[], glob: string): readonly DataFile[] => {
   const isMeant = picomatch(glob, { dot: true })
   return files

@@ -22,7 +22,7 @@ export const runJailed = (
   argv: readonly string[],
 ): Promise<string> => agent.runTask(task, [`${jailOf(node)}/enter`, ...argv])
 
-/** The same for one of our programs (programs.ts). */
+/** Like `runJailed`, for one of our helper programs (programs.ts). */
 export const runJailedProgram = (
   agent: Agent,
   node: string,

@@ -1,18 +1,17 @@
 /**
- * Decides where the nodes' data lies. Without disk faults it is a plain volume. If a fault needs `files`, the agent
- * mounts the same volumes. If one needs `volume`, each node gets a file system of its own: an ext4 in a file of the
- * agent's container, on a loop device that both the agent and the engine mount, so that what the agent does to it
- * happens to the node.
+ * Decides where the nodes store their data. Without disk faults it is a plain volume. If a fault needs `files`, the agent
+ * mounts the same volumes. If a fault needs `volume`, each node gets its own file system: an ext4 image in the agent's
+ * container, on a loop device that both the agent and the engine mount, so the agent's faults affect the node.
  *
- * Nothing of it survives a killed controller: the loop device disappears with its last mount, the mounts and the file
- * with their containers.
+ * Removing the containers cleans up everything, even after the controller was killed: the mounts and the image go with their
+ * containers, and the loop device with its last mount.
  */
 import type { Ability } from '../../../plugin/capabilities/abilities.ts'
 import type { Agent, AgentStorage } from '../agent.ts'
 import { type Labels, labelOf } from '../labels.ts'
 import { jailOf, makeJail, mountPointOf } from './jail.ts'
 
-/** `plain` volumes, ones that are `visible` to the agent, or file systems of their `own`. */
+/** `plain`: ordinary volumes. `visible`: volumes that the agent mounts too. `own`: a separate file system for each node. */
 export type Storage = 'plain' | 'visible' | 'own'
 
 export const storageFor = (needs: Readonly<Record<string, readonly Ability[]>>): Storage => {
@@ -21,7 +20,7 @@ export const storageFor = (needs: Readonly<Record<string, readonly Ability[]>>):
   return wanted.includes('files') || wanted.includes('disk-rate') ? 'visible' : 'plain'
 }
 
-/** To change files of the users that nodes run as and keep their owners, and to give up all other rights in a jail. */
+/** The capabilities to change any user's files while keeping their owners, and to drop all other capabilities in a jail. */
 const anyFile = ['DAC_OVERRIDE', 'FOWNER', 'CHOWN', 'FSETID', 'SETPCAP']
 
 /** Loop devices, and /dev/loop-control. */
@@ -60,10 +59,13 @@ export const thawArgv = [
 /** Options of the engine's `local` volume driver. */
 export type VolumeOptions = Readonly<Record<'type' | 'device' | 'o', string>>
 
-/** ext4 writes data out after five minutes instead of five seconds, so that more can be lost. A node can make devices. */
+/**
+ * ext4 commits after five minutes instead of five seconds, so a power failure loses more. `nodev` is set because a node can
+ * create device files.
+ */
 export const mountOptions = 'nodev,commit=300,noinit_itable'
 
-/** Of a sparse file: only what is written takes space. */
+/** The image is a sparse file, so only written data takes space. */
 const imageSize = '2G'
 
 /** Creates a node's jail and its own file system, if faults need them. @returns the options of its volume */

@@ -1,7 +1,6 @@
 /**
- * For tests only: a system of nodes that do nothing but count, so that what a fault does to a
- * process, its data and its network shows without any protocol. Each node appends a byte to its
- * data every 10 ms.
+ * For tests only: a system whose nodes do nothing but count, which shows the effect of a fault on a process, its data and
+ * its network without any protocol. Each node appends two bytes to a file every 10 ms.
  */
 import { randomBytes } from 'node:crypto'
 import { monotonicMs } from '../../../clock.ts'
@@ -48,7 +47,7 @@ export const toyRequest = (changes: Partial<ClusterRequest> = {}): ClusterReques
   ...changes,
 })
 
-/** Brings a toy cluster up, gives it to `use` and takes it down, whatever happened. */
+/** Starts a toy cluster, passes it to `use`, and removes it even if `use` throws. */
 export const withCluster = async (
   changes: Partial<ClusterRequest>,
   use: (cluster: RunningCluster, runId: string) => Promise<void>,
@@ -66,7 +65,7 @@ export const withCluster = async (
 export const bytesOf = async (cluster: Cluster, node: string): Promise<number> =>
   Number((await cluster.exec(node, ['sh', '-c', 'cat /data/bytes | wc -c'])).trim())
 
-/** Whether one node gets an answer from another within 0.3 s, in one family; a busy machine gets three tries. */
+/** Whether one node can ping another within 0.3 s over the given IP family. Tries three times, in case the host is busy. */
 export const answers = async (
   cluster: Cluster,
   from: string,
@@ -84,7 +83,7 @@ const addressOf = async (cluster: Cluster, node: string, family: 'ipv4' | 'ipv6'
   return own.find(([address = '', name]) => name === node && isRight(address))?.[0] ?? 'none'
 }
 
-/** The names of everything that a run still has in the engine. */
+/** The names of the containers, networks and volumes that a run has left in the engine. */
 export const leftOf = async (runId: string): Promise<readonly string[]> => {
   const engine = openEngine()
   const filters = JSON.stringify({ label: [`${labelOf.run}=${runId}`] })
@@ -100,7 +99,7 @@ export const leftOf = async (runId: string): Promise<readonly string[]> => {
   ]
 }
 
-/** Runs and prints how long it took: the numbers are part of what the tests show. */
+/** Runs `work` and prints how long it took, so that the test log records the timings. */
 export const measured = async <T>(what: string, work: () => Promise<T>): Promise<T> => {
   const start = monotonicMs()
   const result = await work()

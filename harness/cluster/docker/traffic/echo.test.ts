@@ -3,7 +3,7 @@ import { parseBadChecksums } from './echo.ts'
 import { parseConnections } from './reset.ts'
 
 describe('parseBadChecksums', () => {
-  it('adds all protocols of both families', () => {
+  it('sums the errors of all protocols in both IP families', () => {
     const text = [
       'Icmp: InMsgs InErrors InCsumErrors OutMsgs',
       'Icmp: 10 2 3 7',
@@ -18,7 +18,7 @@ describe('parseBadChecksums', () => {
 })
 
 describe('parseConnections', () => {
-  it('takes the two ends, with a state before them or without', () => {
+  it('extracts both endpoints, with or without a state column', () => {
     const text = `ESTAB 0 0 198.18.0.11:2380 198.18.0.12:40000
 0      0      [::ffff:198.18.0.11]:2380   [::ffff:198.18.0.13]:40001
 `

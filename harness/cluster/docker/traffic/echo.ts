@@ -36,7 +36,7 @@ export const echo = async (
   })
 }
 
-/** Lines `place sequence ms at`. */
+/** Parses lines of the form `place sequence ms at`, where `place` is the index of the target address. */
 const parseReplies = (text: string): ReadonlyMap<number, Echo['replies']> => {
   const replies = new Map<number, Echo['replies'][number][]>()
   for (const line of text.split('\n').filter((one) => one !== '')) {
@@ -63,7 +63,10 @@ export const badChecksums = async (
     ),
   )
 
-/** Lines `Tcp: NAME...` and `Tcp: number...`; and lines `Udp6InCsumErrors number`. */
+/**
+ * Handles two formats: a line `Tcp: NAME...` followed by `Tcp: number...`, and single lines such as `Udp6InCsumErrors
+ * number`.
+ */
 export const parseBadChecksums = (text: string): number => {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/))
   return lines.reduce((sum, [head = '', ...rest], at) => {

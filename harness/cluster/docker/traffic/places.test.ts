@@ -12,21 +12,21 @@ const ends: Ends = {
 const seen = ({ at, direction, peer }: ReturnType<typeof arrivalOf>) =>
   `${at.name} ${direction} ${peer}`
 
-describe('the place of a link', () => {
-  it('is where packets arrive, and for clients where they depart', () => {
+describe('a link', () => {
+  it('is shaped on arrival at the receiver, or at the sender if the receiver is a client', () => {
     expect(seen(arrivalOf({ from: 'n1', to: 'n2' }, ends))).toBe('n2 in n1')
     expect(seen(arrivalOf({ from: 'n1', to: 'clients' }, ends))).toBe('n1 out clients')
     expect(seen(arrivalOf({ from: 'clients', to: 'n1' }, ends))).toBe('n1 in clients')
   })
-  it('is where they depart when asked for, and for those of clients where they arrive', () => {
+  it('is shaped on departure at the sender, or at the receiver if the sender is a client', () => {
     expect(seen(departureOf({ from: 'n1', to: 'n2' }, ends))).toBe('n1 out n2')
     expect(seen(departureOf({ from: 'clients', to: 'n2' }, ends))).toBe('n2 in clients')
   })
-  it('is refused for unknown nodes and loops', () => {
+  it('is rejected if it names an unknown node or leads to itself', () => {
     expect(() => arrivalOf({ from: 'n9', to: 'n1' }, ends)).toThrow('n9: no such node')
     expect(() => arrivalOf({ from: 'clients', to: 'clients' }, ends)).toThrow('to itself')
   })
-  it('counts once at its node', () => {
+  it('is listed only once at its node', () => {
     const place = arrivalOf({ from: 'n1', to: 'n2' }, ends)
     const again = arrivalOf({ from: 'n1', to: 'n2' }, ends)
     expect([...byNode([place, again]).values()].flat()).toHaveLength(1)

@@ -1,6 +1,7 @@
 /**
- * Finds the node at which a link is shaped, as only nodes have rules of ours. A link to a node is shaped on arrival, so
- * the sender's kernel notices nothing; a link to the clients, which are on the host or in the tunnel's relay, on departure.
+ * Finds the node at which a link is shaped, since our rules exist only in the nodes' network namespaces. A link to a node is
+ * shaped on arrival, so the sender's kernel notices nothing. A link to the clients, which run on the host or behind the
+ * tunnel's relay, is shaped on departure.
  */
 
 import { EnvironmentError } from '../../../errors.ts'
@@ -22,7 +23,7 @@ export type AgentOf = (member: NetworkMember) => Agent
 
 export interface Place {
   readonly link: Link
-  /** The node in whose namespace it is. */
+  /** The node whose network namespace holds the rules for this link. */
   readonly at: NetworkMember
   readonly direction: 'in' | 'out'
   /** The other end. */
@@ -38,11 +39,11 @@ export interface Ends {
   readonly tunnel?: Pick<OpenTunnel, 'sendDatagrams'> | undefined
 }
 
-/** @throws EnvironmentError for a link without a node, to itself, or of a node that is not there */
+/** @throws EnvironmentError if both ends of the link are the same, or it names an unknown node */
 export const arrivalOf = (link: Link, ends: Ends): Place =>
   link.to === CLIENTS ? at(link, ends, 'out') : at(link, ends, 'in')
 
-/** Where packets of a link depart; for those of clients, where they arrive. */
+/** The sending end of a link; for a link from the clients, the receiving node. */
 export const departureOf = (link: Link, ends: Ends): Place =>
   link.from === CLIENTS ? at(link, ends, 'in') : at(link, ends, 'out')
 

@@ -1,6 +1,6 @@
 /**
- * Holds, delays, reorders or corrupts packets in a queue of a node's kernel, which a program of ours serves
- * (`queue.pl`). The program knows what is set, so healing needs no memory here. It ends with the last kind.
+ * Holds, delays, reorders or corrupts packets in a netfilter queue in the node's namespace, which `queue.pl` serves. That
+ * program keeps the settings, so healing needs no state here. It exits when the last kind of shaping is cleared.
  */
 
 import type { Shaping, ShapingCount } from '../../../plugin/capabilities/traffic.ts'
@@ -10,7 +10,7 @@ import { addressesIn, type NetworkMember, type Place } from './places.ts'
 
 export type Queued = Extract<Shaping, { kind: 'delay' | 'reorder' | 'corrupt' | 'hold' }>
 
-/** Shapes these links of a node, and no others, in one way. */
+/** Applies one kind of shaping to exactly these links of a node, replacing its earlier links. */
 export const setQueue = (
   agentOf: AgentOf,
   node: NetworkMember,
@@ -43,7 +43,7 @@ export const queueCounts = async (
 const command = (agentOf: AgentOf, member: NetworkMember, text: string): Promise<string> =>
   agentOf(member).runIn(member.pid, programCommand('traffic/queue.pl', [member.pid, text]))
 
-/** The three values of a kind, as the program expects them. */
+/** The three parameters of a kind of shaping, as `queue.pl` expects them. */
 const valuesOf = (queued: Queued): readonly (string | number)[] => {
   switch (queued.kind) {
     case 'delay':

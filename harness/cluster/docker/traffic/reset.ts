@@ -6,7 +6,7 @@ import { addressesIn, arrivalOf, byNode, type Ends, type Place } from './places.
 export const connections = (agentOf: AgentOf, ends: Ends, links: readonly Link[]) =>
   ask(agentOf, ends, links, [])
 
-/** Cuts them and lists those that it cut. */
+/** Resets the connections on these links, and returns them. */
 export const reset = (agentOf: AgentOf, ends: Ends, links: readonly Link[]) =>
   ask(agentOf, ends, links, ['-K'])
 
@@ -25,7 +25,7 @@ const ask = async (
   return [...new Set(listed.flatMap(parseConnections))].toSorted()
 }
 
-/** A connection has two directions: looking at one of them finds it once. */
+/** Normalizes the direction of a link, so that each connection is found only once. */
 const oneWay = ({ from, to }: Link): Link =>
   from === CLIENTS || (to !== CLIENTS && from < to) ? { from, to } : { from: to, to: from }
 
@@ -37,7 +37,7 @@ const filterOf = (places: readonly Place[]): string =>
     .map((address) => `dst ${address.includes(':') ? `[${address}]` : address}`)
     .join(' or ')
 
-/** Lines `[state] receive-queue send-queue local peer`. */
+/** Parses lines of the form `[state] receive-queue send-queue local peer`. */
 export const parseConnections = (text: string): readonly string[] =>
   text
     .split('\n')

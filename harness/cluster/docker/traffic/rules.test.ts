@@ -14,7 +14,7 @@ const ends: Ends = {
 const place = (from: string, to: string): Place => arrivalOf({ from, to }, ends)
 
 describe('lossScript', () => {
-  it('drops a share of what comes, in both families, and counts both', () => {
+  it('drops a percentage of packets in both IP families, and counts seen and dropped packets', () => {
     expect(lossScript([place('n2', 'n1'), place('n1', 'clients')], { percent: 2.5 })).toBe(
       `table inet schism_loss {}
 flush table inet schism_loss
@@ -37,7 +37,7 @@ ip daddr 198.18.0.1 numgen random mod 10000 < 250 counter drop comment "touched 
 `,
     )
   })
-  it('makes bursts by counting, of the whole share', () => {
+  it('drops bursts with a counter whose period gives the requested loss rate', () => {
     expect(lossScript([place('n2', 'n1')], { percent: 20, burst: 5 })).toContain(
       'numgen inc mod 25 < 5',
     )
@@ -45,20 +45,20 @@ ip daddr 198.18.0.1 numgen random mod 10000 < 250 counter drop comment "touched 
       'numgen inc mod 6 < 5',
     )
   })
-  it('has no condition at 100 %, which the generator has no number for', () => {
+  it('drops unconditionally at 100 %, which numgen cannot express', () => {
     expect(lossScript([place('n2', 'n1')], { percent: 100 })).not.toContain('numgen')
   })
 })
 
 describe('duplicateScript', () => {
   const script = duplicateScript([place('n2', 'n1'), place('n1', 'clients')], member(1), 30)
-  it('copies what arrives to the node itself, once', () => {
+  it('duplicates incoming packets to the node itself, and only those from eth0', () => {
     expect(script).toContain(
       'iifname "eth0" ip saddr 198.18.0.12 numgen random mod 10000 < 3000 counter dup to 198.18.0.11',
     )
     expect(script).toContain('counter dup to fd53::1 comment')
   })
-  it('copies what departs to the same address', () => {
+  it('duplicates outgoing packets to their destination', () => {
     expect(script).toContain('counter dup to 198.18.0.1 device "eth0"')
   })
   it('has a table for each family', () => {
@@ -69,7 +69,7 @@ describe('duplicateScript', () => {
 })
 
 describe('parseCounts', () => {
-  it('adds the families of a link and leaves other tables alone', () => {
+  it('sums both IP families for each link, and ignores other tables', () => {
     const rule = (table: string, comment: string, packets: number) => ({
       rule: { table, comment, expr: [{ match: {} }, { counter: { packets } }] },
     })

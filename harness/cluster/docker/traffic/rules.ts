@@ -1,11 +1,9 @@
 /**
- * Loss and duplicates, as scripts for `nft -f -` in tables of their own, so that they combine with a partition and with
- * each other. Each link has a rule that counts its packets and one that loses or copies some of them. Packets are lost
- * after the place where a partition drops them and before they are queued; copies are made on arrival, before all of
- * that.
+ * Generates `nft -f -` scripts for packet loss and duplication. Each has its own table, so they combine with each other and
+ * with a partition. Each link has one rule that counts its packets and one that drops or copies some of them. An incoming
+ * packet passes duplication first, then the partition, then loss, and then the queue.
  *
- * Bursts come from the kernel's counting generator (`numgen inc`): of every `period` packets the first `burst` are
- * lost.
+ * Bursts use the kernel's counter (`numgen inc`): of every `period` packets, the first `burst` are dropped.
  */
 import type { Shaping, ShapingCount } from '../../../plugin/capabilities/traffic.ts'
 import { deleteTables, parseCounters, passNeighbours, replaceTable } from '../nft.ts'
@@ -16,7 +14,7 @@ export const duplicateTable = 'schism_duplicate'
 
 type Loss = Omit<Extract<Shaping, { kind: 'loss' }>, 'kind'>
 
-/** Loses packets at a node. */
+/** The script that drops packets at a node. */
 export const lossScript = (places: readonly Place[], loss: Loss): string =>
   replaceTable(
     lossTable,
@@ -37,7 +35,7 @@ const hooks = [
   { direction: 'out', name: 'output' },
 ] as const
 
-/** A condition that holds for the share of packets to be touched. */
+/** An nftables condition that matches the given percentage of packets. */
 const chance = ({ percent, burst = 1 }: Loss): string => {
   if (percent >= 100) return ''
   return burst <= 1
@@ -95,7 +93,7 @@ interface RuleParts {
   readonly link: string
 }
 
-/** The rules of a direction, for each address of each other end. */
+/** The rules for one direction, for every address of every peer. */
 const rulesOf = (
   places: readonly Place[],
   direction: Place['direction'],

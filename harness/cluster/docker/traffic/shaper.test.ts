@@ -14,7 +14,7 @@ const reorder = { kind: 'reorder', percent: 25, gapMs: 20 } as const
 const corrupt = { kind: 'corrupt', percent: 2 } as const
 
 describe('shapeScript', () => {
-  it('gives a link a class of its own, where packets depart', () => {
+  it('gives each link its own class at the sender', () => {
     const place = departureOf({ from: 'n1', to: 'n2' }, ends)
     expect(shapeScript([{ place, shape: { rateKbitS: 1000 } }])).toBe(
       `qdisc add dev eth0 root handle 1: htb default 0
@@ -25,7 +25,7 @@ qdisc add dev eth0 parent 1:10 handle 10: tbf rate 1000kbit burst 8192 latency 4
 `,
     )
   })
-  it('leads what clients send through a device of its own', () => {
+  it('redirects packets from clients through an ifb device', () => {
     const place = departureOf({ from: 'clients', to: 'n1' }, ends)
     const links = [{ place, shape: { delay } }]
     expect(needsClientsDevice(links)).toBe(true)
@@ -41,18 +41,18 @@ qdisc add dev schism0 parent 1:10 handle 100: netem limit 50000 delay 50ms 10ms 
 `,
     )
   })
-  it('puts a netem below the rate of the same link', () => {
+  it('attaches netem below the token bucket of the same link', () => {
     const place = departureOf({ from: 'n1', to: 'n2' }, ends)
     const script = shapeScript([{ place, shape: { rateKbitS: 1000, delay } }])
     expect(script).toContain('parent 10:1 handle 100: netem')
   })
-  it('is nothing for nothing', () => {
+  it('is empty if no link is shaped', () => {
     expect(shapeScript([]).trim()).toBe('')
   })
 })
 
 describe('netemArguments', () => {
-  it('has one netem do all that a link asks for', () => {
+  it('combines delay, reordering and corruption in one netem', () => {
     expect(netemArguments({ delay, reorder, corrupt })).toBe(
       'delay 50ms 10ms distribution normal reorder 25% corrupt 2%',
     )
@@ -60,7 +60,7 @@ describe('netemArguments', () => {
   it('holds packets back by sending the others at once', () => {
     expect(netemArguments({ reorder })).toBe('delay 20ms reorder 75%')
   })
-  it('names no distribution where there is no jitter, or a uniform one', () => {
+  it('omits the distribution if it is uniform or there is no jitter', () => {
     expect(netemArguments({ delay: { ...delay, jitterMs: 0 } })).toBe('delay 50ms')
     expect(netemArguments({ delay: { ...delay, distribution: 'uniform' } })).toBe('delay 50ms 10ms')
   })

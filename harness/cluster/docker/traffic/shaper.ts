@@ -1,15 +1,15 @@
 /**
- * Rates, and delays where the kernel has netem, as scripts for `tc -batch -`. Links are shaped where packets depart,
- * because only departing packets can be queued; packets from clients pass an intermediate device (ifb) for that. Each
- * link has a class in one htb, so other links are not affected. Below it are a token bucket for the rate and a netem
- * for all other kinds.
+ * Generates `tc -batch -` scripts for rate limits and, if the kernel has netem, for delay, reordering and corruption. Links
+ * are shaped at the sender, because only outgoing packets can be queued; packets from clients are redirected through an
+ * intermediate device (ifb) for that. Each link has its own htb class, so other links are not affected. Below the class are
+ * a token bucket for the rate and a netem for all other kinds.
  *
- * The netem part has never run on a kernel: the test beside this file only lets `tc` parse it.
+ * The tests in this folder also run on kernels without netem. There they only check that `tc` parses its arguments.
  */
 import type { Shaping } from '../../../plugin/capabilities/traffic.ts'
 import { addressesIn, type Place } from './places.ts'
 
-/** What a link's class has to do. */
+/** The shaping to apply to one link. */
 export interface LinkShape {
   readonly rateKbitS?: number
   readonly delay?: Extract<Shaping, { kind: 'delay' }>
@@ -26,13 +26,13 @@ export interface ShapedLink {
 export const clientsDevice = 'schism0'
 const nodeDevice = 'eth0'
 
-/** A packet that waits longer for its rate is dropped. */
+/** The token bucket drops a packet that would wait longer than this. */
 const RATE_LATENCY_MS = 400
 const RATE_BURST_BYTES = 8192
-/** netem's default of 1000 packets would lose some of a fast link. */
+/** netem's default limit of 1000 packets would cause drops on a fast link. */
 const NETEM_LIMIT = 50_000
 
-/** Removes everything; commands fail if there is nothing to remove. */
+/** Removes all shaping. The commands fail if there is nothing to remove. */
 export const unshapeScript = [
   `tc qdisc del dev ${nodeDevice} root`,
   `tc qdisc del dev ${nodeDevice} clsact`,
@@ -41,7 +41,7 @@ export const unshapeScript = [
   .map((command) => `${command} 2>/dev/null`)
   .join('; ')
 
-/** Creates a node's tree, in a namespace that has none. Empty if nothing is shaped. */
+/** Creates a node's qdisc tree, in a namespace that has none. Empty if nothing is shaped. */
 export const shapeScript = (links: readonly ShapedLink[]): string => {
   const leaving = links.filter(({ place }) => place.direction === 'out')
   const arriving = links.filter(({ place }) => place.direction === 'in')
@@ -62,14 +62,14 @@ const tree = (device: string, links: readonly ShapedLink[], side: 'src' | 'dst')
   links.length === 0
     ? []
     : [
-        // What no filter names passes at once.
+        // Packets that match no filter pass unshaped.
         `qdisc add dev ${device} root handle 1: htb default 0`,
         ...links.flatMap(({ place, shape }, number) =>
           branch(device, `${(number + 16).toString(16)}`, place, shape, side),
         ),
       ]
 
-/** One link's class, its filters and what hangs below. */
+/** One link's class, its filters and its child qdiscs. */
 const branch = (
   device: string,
   id: string,
@@ -116,8 +116,8 @@ const match = (filter: string, address: string, side: 'src' | 'dst', then: strin
     : `${filter} protocol ip pref 1 u32 match ip ${side} ${address}/32 ${then}`
 
 /**
- * netem's `reorder` is the share of packets that are sent without the delay. So a share alone is delayed by giving the
- * others as `reorder`; beside a delay, the share itself overtakes.
+ * netem's `reorder` is the percentage of packets that skip the delay. So to hold back p % of packets, we let the other 100 −
+ * p % skip it. If the link also has a delay, the p % skip that delay instead, and overtake the rest.
  */
 export const netemArguments = ({ delay, reorder, corrupt }: LinkShape): string =>
   [

@@ -1,4 +1,4 @@
-/** What shaping does to packets between real containers, of both IP families, and that nothing of it stays. */
+/** Tests traffic shaping between real containers, in both IP families, and that clearing it leaves nothing behind. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -11,7 +11,7 @@ import { answers, leftOf, measured, toyRequest } from '../testing/toy-cluster.ts
 import { departureOf, type Ends } from './places.ts'
 import { type LinkShape, shapeScript } from './shaper.ts'
 
-/** Only for commands as text. */
+/** Fake nodes, used only to generate scripts. */
 const ends: Ends = {
   members: [1, 2].map((n) => ({
     name: `n${n}`,
@@ -27,15 +27,15 @@ const between = (a: string, b: string): readonly Link[] => [
 ]
 const shaped = between('n1', 'n2')
 const other: Link = { from: 'n2', to: 'n3' }
-/** An answer that takes longer counts as lost, and a busy machine is late. */
+/** A slower reply counts as lost. The limit is generous, because the host may be busy. */
 const PATIENCE_MS = 1500
 const kinds = ['loss', 'duplicate', 'delay', 'reorder', 'corrupt', 'rate', 'hold'] as const
 
-/** The quickest answer: a busy machine makes others late, but none early. */
+/** The shortest round trip. A busy host can make replies late, but never early. */
 const leastMs = ({ replies }: Echo): number => Math.min(...replies.map(({ ms }) => ms))
 const got = ({ replies }: Echo): number => new Set(replies.map(({ sequence }) => sequence)).size
 
-/** The queue programs that run on this machine for a node, by the holder's pid. */
+/** The `queue.pl` processes on this host for a node, given the pid that holds its network namespace. */
 const queuePrograms = (holder: string): readonly string[] =>
   readdirSync('/proc').filter((pid) => {
     if (!/^\d+$/.test(pid)) return false
@@ -80,11 +80,11 @@ describe('shaped links', () => {
   })
   afterAll(() => cluster.down())
 
-  it('lose the planned share of packets, and other links none', async () => {
+  it('lose the planned percentage of packets, while other links lose none', async () => {
     await measured('loss', () => traffic().shape(shaped, { kind: 'loss', percent: 20 }))
     const [on, off] = await echoes(200)
     expect(got(off)).toBe(200)
-    // Two ways with 20 %: 64 % are answered; six standard deviations are 20 %.
+    // With 20 % loss in each direction, 64 % are answered. The margin of 20 points is six standard deviations.
     expect(got(on) / 200).toBeGreaterThan(0.44)
     expect(got(on) / 200).toBeLessThan(0.84)
     const counts = await traffic().counts('loss')
@@ -98,7 +98,7 @@ describe('shaped links', () => {
     expect(await traffic().counts('loss')).toEqual([])
   })
 
-  it('lose runs of packets of the planned length', async () => {
+  it('lose packets in bursts of the planned length', async () => {
     await traffic().shape([shaped[0]!], { kind: 'loss', percent: 25, burst: 5 })
     const { replies } = await echo(shaped[0]!, 100)
     const missing = Array.from({ length: 100 }, (_, n) => n).filter(
@@ -136,10 +136,10 @@ describe('shaped links', () => {
     await measured('delay', () => traffic().shape(shaped, shaping))
     const [on, off] = await echoes(20)
     expect(got(on)).toBe(20)
-    // Ten standard deviations on both ways.
+    // This is ten standard deviations below the mean, in each direction.
     expect(leastMs(on)).toBeGreaterThan(300)
     expect(leastMs(off)).toBeLessThan(200)
-    // An answer within 0.3 s would come too early.
+    // The ping times out after 0.3 s, before the delayed reply arrives.
     expect(await answers(cluster, 'n1', 'n2', 'ipv6')).toBe(false)
     await measured('a change of it', () => traffic().shape([shaped[0]!], { ...shaping, ms: 50 }))
     expect(leastMs(await echo(shaped[0]!, 20))).toBeLessThan(300)
@@ -157,7 +157,7 @@ describe('shaped links', () => {
     await traffic().clear('reorder')
   })
 
-  it('damage packets so that the receiving kernel sees it', async () => {
+  it('corrupt packets so that the receiver counts checksum errors', async () => {
     const before = await traffic().badChecksums()
     await traffic().shape([shaped[0]!], { kind: 'corrupt', percent: 50 })
     const [on, off] = await echoes()
@@ -190,7 +190,7 @@ describe('shaped links', () => {
     expect(await best(shaped[0]!)).toBeGreaterThan(1500)
   })
 
-  it('hold packets and let all go in order', async () => {
+  it('hold packets and release them all in order', async () => {
     // The second clear must not rely on this one.
     await traffic().clear('hold')
     await measured('hold', () => traffic().shape(shaped, { kind: 'hold' }))
@@ -205,7 +205,7 @@ describe('shaped links', () => {
     expect(replies[0]!.ms).toBeGreaterThan(100)
   })
 
-  it('are cut from their connections on both sides', async () => {
+  it('can have their TCP connections reset at both ends', async () => {
     const server =
       'use Socket; socket(L,AF_INET,SOCK_STREAM,0); bind(L,pack_sockaddr_in(7000,INADDR_ANY)); listen(L,5); ' +
       'accept(C,L); print defined sysread(C,my $b,1) ? "end" : "reset"'
@@ -225,7 +225,7 @@ describe('shaped links', () => {
     expect(await traffic().connections(shaped)).toEqual([])
   })
 
-  it('stay as they are while other kinds and partitions come and go', async () => {
+  it('keep their delay while other kinds of shaping and a partition are set and cleared', async () => {
     await traffic().shape(shaped, { kind: 'loss', percent: 50 })
     await Promise.all([
       traffic().shape(shaped, { kind: 'delay', ms: 40, jitterMs: 0, distribution: 'uniform' }),
@@ -248,7 +248,7 @@ describe('shaped links', () => {
     await traffic().clear('delay')
   })
 
-  it('leave nothing behind, and end twice without complaint', async () => {
+  it('leave nothing behind when cleared, and can be cleared twice', async () => {
     const shaping = { kind: 'delay', ms: 5, jitterMs: 0, distribution: 'uniform' } as const
     await traffic().shape([...shaped, ...between('n1', 'clients')], shaping)
     expect(await traces('n1')).not.toBe('')
@@ -257,7 +257,7 @@ describe('shaped links', () => {
     expect(got(await echo(shaped[0]!, 5))).toBe(5)
   })
 
-  it('refuse a link without a node', async () => {
+  it('cannot name an unknown node or lead from a node to itself', async () => {
     const shaping: Shaping = { kind: 'loss', percent: 1 }
     for (const link of [
       { from: 'n1', to: 'n9' },
@@ -266,7 +266,7 @@ describe('shaped links', () => {
       await expect(traffic().shape([link], shaping)).rejects.toThrow(/no such node|to itself/)
   })
 
-  it('are shaped by netem where there is one: its arguments are those that tc knows', async () => {
+  it('get netem arguments that tc accepts', async () => {
     const place = departureOf({ from: 'n1', to: 'n2' }, ends)
     const delay = { kind: 'delay', ms: 50, jitterMs: 10 } as const
     const shapes: LinkShape[] = [
@@ -286,7 +286,7 @@ describe('shaped links', () => {
       const { errors } = await runCommand(openEngine(), `schism-${request.runId}-agent`, [
         ...['unshare', '-n', 'sh', '-c', run, 'sh', script],
       ])
-      // A kernel without netem says so of that one line, and nothing of it is wrong to tc.
+      // Without netem, the kernel rejects that one line; tc itself must report no syntax error.
       const lines = errors.split('\n').filter((line) => line !== '')
       const line = script.split('\n').findIndex((text) => text.includes('netem')) + 1
       const isAbsent = ['Error: Specified qdisc kind is unknown.', `Command failed -:${line}`]
@@ -294,7 +294,7 @@ describe('shaped links', () => {
     }
   })
 
-  it('are whole again when the agent dies, and its queues end with it', async () => {
+  it('heal when the agent dies, because its queue programs exit too', async () => {
     const holder = await holderOf('n1')
     const shaping = { kind: 'delay', ms: 1000, jitterMs: 0, distribution: 'uniform' } as const
     await traffic().shape(shaped, shaping)
@@ -325,7 +325,7 @@ describe('links shaped by a controller that was killed', () => {
     expect(queuePrograms(pid)).toHaveLength(1)
     child.kill('SIGKILL')
     await child
-    // Another run on this machine may clean up in the same moment and be in the way: what counts is the end.
+    // A concurrent clean by another run can make ours fail, so only the final state is checked.
     const cleaned = async (): Promise<readonly string[]> => {
       await dockerCluster.clean({ all: false }).catch(() => {})
       return leftOf(runId)

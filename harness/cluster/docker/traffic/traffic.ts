@@ -1,8 +1,7 @@
 /**
- * Shapes the links of a docker cluster, in the network namespaces of its nodes. Each kind has a place of its own, so
- * kinds can be combined and healed one by one: loss and duplicates are nftables rules, a rate is a queueing discipline,
- * held packets wait in a queue. Delay, reordering and corruption are netem's work if the kernel has it, else the
- * queue's.
+ * Shapes the links of a Docker cluster, in the network namespaces of its nodes. Kinds of shaping can be combined, and healed
+ * one by one. Loss and duplication are nftables rules, a rate limit is a queueing discipline, and held packets wait in a
+ * netfilter queue. Delay, reordering and corruption use netem if the kernel has it, and otherwise the queue.
  */
 import type { Link, Shaping, ShapingCount, Traffic } from '../../../plugin/capabilities/traffic.ts'
 import { oneAtATime, succeeds } from '../../../promises.ts'
@@ -72,7 +71,7 @@ const hasNetem = (agents: readonly Agent[]): Promise<boolean> => {
   return succeeds(Promise.all([...new Set(agents)].map((one) => one.run(argv))))
 }
 
-/** Works on all nodes at the same time, with the links that are shaped at each; there may be none. */
+/** Runs `work` on all nodes concurrently, passing the links that are shaped at each node (possibly none). */
 const onEach = async (
   { members }: Ends,
   places: readonly Place[],
@@ -114,7 +113,7 @@ const shapeByRules = (agentOf: AgentOf, ends: Ends) => {
 const arrivalsOf = (links: readonly Link[], ends: Ends): readonly Place[] =>
   links.map((link) => arrivalOf(link, ends))
 
-/** Returns a function that does one piece of work at a time on each node. */
+/** Returns a function that serializes work per node. */
 const oneAtATimeOn = ({ members }: Ends) => {
   const turns = new Map(members.map((member) => [member, oneAtATime()]))
   return <T>(member: NetworkMember, work: () => Promise<T>): Promise<T> => turns.get(member)!(work)
@@ -122,8 +121,9 @@ const oneAtATimeOn = ({ members }: Ends) => {
 
 const shapeByQueue = (agentOf: AgentOf, ends: Ends) => {
   const inTurn = oneAtATimeOn(ends)
-  // Every partition clears "hold" several times, and that takes longer than all its other work. An earlier process may have
-  // set a kind, so only one that this process has cleared is known to be absent.
+  // Each partition clears "hold" several times, which would take longer than all its other work, so redundant clears are
+  // skipped. An earlier process may have set any kind, so a kind is known to be absent only after this process has cleared
+  // it.
   const cleared = new Set<string>()
   const clear = (kind: Queued['kind'], member: NetworkMember) =>
     inTurn(member, async () => {
@@ -160,7 +160,7 @@ const shapeByQueue = (agentOf: AgentOf, ends: Ends) => {
   }
 }
 
-/** Every link that is shaped at a node. */
+/** Every link that can be shaped at this node. */
 const linksAt = (member: NetworkMember, ends: Ends): readonly Place[] => {
   const peers = ends.members.filter((peer) => peer !== member).map(({ name }) => name)
   return [
@@ -186,7 +186,7 @@ const shapeByDisciplines = (agentOf: AgentOf, ends: Ends) => {
       }
     return [...links.values()]
   }
-  /** Replaces the tree of a node; packets that wait there are lost. */
+  /** Replaces a node's qdisc tree. Packets that are queued in it are lost. */
   const rebuild = (member: NetworkMember): Promise<string> => {
     const links = shapesAt(member)
     const device = needsClientsDevice(links)

@@ -1,9 +1,10 @@
 /**
- * A local port that leads to one port of a node, for programs that cannot use the proxy.
+ * Forwards a local port to one port of a node, for programs that cannot use the proxy.
  *
- * The kernel accepts a connection to a local port before the node is asked. To keep refusals definite, the local port is
- * therefore closed while the node refuses: from before schism kills the node, or else from the first refusal. That first
- * client sees a reset, and so an unknown outcome. A client may know less than it would without the tunnel, but nothing wrong.
+ * The kernel accepts a connection to the local port before the node is contacted, which would turn a refusal (a definite
+ * failure) into a reset (an unknown outcome). So the local port is closed while the node refuses connections: from just
+ * before schism kills the node, or else from the first refusal. In the second case, the first client sees a reset. A client
+ * may therefore learn less than without the tunnel, but never anything false.
  */
 import { randomInt } from 'node:crypto'
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
@@ -16,12 +17,12 @@ import { succeeds } from '../../../promises.ts'
 import { LOOPBACK, listen } from './loopback.ts'
 import { type Multiplexer, resetSocket, type Stream, WINDOW_BYTES } from './multiplexer.ts'
 
-/** How often a node that refuses is asked again, ms. */
+/** The polling interval for a node that refuses connections, ms. */
 const POLL_MS = 25
 /** After this time without an answer the link counts as cut, and clients get silence instead of a refusal; ms. */
 const SILENCE_MS = 1000
 
-/** Below the ports that Linux, macOS and Windows give to outgoing connections: they could take ours while it is closed. */
+/** Below the ephemeral ports of Linux, macOS and Windows, so that no outgoing connection takes our port while it is closed. */
 const PORTS = { first: 20_000, end: 32_000 }
 
 export class Forward {
@@ -40,7 +41,7 @@ export class Forward {
     readonly local: Endpoint,
   ) {}
 
-  /** Returns when the local port accepts or refuses as the node does. */
+  /** Returns once the local port mirrors the node: closed if the node refuses connections, and otherwise open. */
   static async start(multiplexer: Multiplexer, target: Endpoint): Promise<Forward> {
     const lock = await reservePort()
     const local = { host: LOOPBACK, port: lock.address().port }
@@ -54,7 +55,7 @@ export class Forward {
   hold(): () => void {
     this.holds++
     this.refuse()
-    // Their requests were meant for this server, and must not reach the next one.
+    // The requests of these clients were meant for this server process, and must not reach the restarted one.
     for (const stream of this.unopened) stream.reset()
     return () => {
       this.holds--
@@ -107,7 +108,7 @@ export class Forward {
   private resetIfSilent(stream: Stream): void {
     let isAnswered = false
     const giveUp = () => isAnswered || stream.reset()
-    // The ping tells a silent node from a slow tunnel.
+    // The ping distinguishes a silent node from a slow tunnel.
     const timer = setTimeout(() => this.multiplexer.ping().then(giveUp), SILENCE_MS)
     void stream.opened.then(() => {
       isAnswered = true
@@ -115,14 +116,17 @@ export class Forward {
     })
   }
 
-  /** The relay would try to connect for minutes, so the attempt must end with its client, or a request would arrive long after. */
+  /**
+   * The relay would keep connecting for minutes, so the attempt ends when its client leaves. Otherwise a request could
+   * arrive much later.
+   */
   private accept(socket: Socket): void {
     const stream = this.multiplexer.open(this.target)
     const unsent: Buffer[] = []
     const giveUp = (): void => stream.reset()
-    // A client that has left looks like one that has closed only its own direction, and waits for the answer.
+    // A client that has left looks the same as one that has half-closed its connection and waits for the reply.
     const giveUpSoon = (): void => this.resetIfSilent(stream)
-    // Only a socket that is read notices its end.
+    // A socket emits 'end' only while it is being read.
     const keep = (data: Buffer): void => {
       unsent.push(data)
       if (socket.bytesRead < WINDOW_BYTES) return
@@ -135,20 +139,20 @@ export class Forward {
       this.unopened.delete(stream)
       socket.off('data', keep).off('end', giveUpSoon).off('close', giveUp)
       if (failure === undefined) return stream.attach(socket, unsent.splice(0))
-      // First, because the client may try again at once.
+      // Close the port before the reset, because the client may retry at once.
       if (isRefusal(failure)) this.refuse()
       resetSocket(socket)
     })
   }
 }
 
-/** An attempt that was given up here says nothing about the node. */
+/** ECONNABORTED means that we gave up, which says nothing about the node. */
 const isRefusal = (failure: string | undefined): boolean =>
   failure !== undefined && failure !== 'ECONNABORTED'
 
 /**
  * Finds a free TCP port, and takes the UDP port of the same number as a lock. Without it, another schism could take the
- * TCP port while it is closed, and our clients would talk to that one's nodes.
+ * TCP port while it is closed, and our clients would talk to the wrong cluster.
  */
 const reservePort = async (): Promise<UdpSocket> => {
   for (let tries = 0; tries < 100; tries++) {

@@ -8,32 +8,32 @@
  * | O      | open a connection                             | `HOST PORT`                 |
  * | C      | it is open                                    |                             |
  * | D      | data                                          | the bytes                   |
- * | A      | so many bytes were passed on, send more       | the number                  |
+ * | A      | acknowledges bytes; the sender may send more  | the number                  |
  * | E      | the sender has no more data                   |                             |
- * | R      | reset, or could not be opened                 | a code, as `ECONNREFUSED`   |
+ * | R      | reset, or could not be opened                 | a code, e.g. `ECONNREFUSED` |
  * | U      | send a UDP packet                             | `HOST PORT`                 |
  * | P      | ping, which the relay returns                 |                             |
  *
- * Each stream has a window, as a channel of SSH has (RFC 4254, 5.2). So a node that is cut off or paused holds up only its
- * own connections, and memory is bounded.
+ * Each stream has a flow-control window, like an SSH channel (RFC 4254, 5.2). So a node that is cut off or paused holds up
+ * only its own connections, and memory is bounded.
  */
 import type { Socket } from 'node:net'
 import type { Endpoint } from '../../../plugin/members.ts'
 
-/** How many bytes of a stream may be on their way in one direction. */
+/** How many unacknowledged bytes a stream may have in flight in each direction. */
 export const WINDOW_BYTES = 2 ** 20
 
 const HEADER_BYTES = 9
 
 type Send = (letter: string, body?: Buffer | string) => void
 
-/** A connection to a node, without a local end at first. */
+/** A connection to a node. It has no local socket until `attach` is called. */
 export class Stream {
   /** Resolves with undefined when the node has accepted it, or else with a code such as `ECONNREFUSED`. */
   readonly opened: Promise<string | undefined>
   private resolveOpened: (failure: string | undefined) => void = () => {}
   private socket: Socket | undefined
-  /** What has arrived before `attach`. */
+  /** Frames that arrived before `attach`. */
   private early: (readonly [letter: string, body: Buffer])[] = []
   private credit = WINDOW_BYTES
   private passed = 0
@@ -111,8 +111,8 @@ export class Stream {
 }
 
 /**
- * Node refuses to reset a socket that it is shutting down. That one first writes what it holds, or a part of a reply would look
- * like the whole. It is read meanwhile, because its client may be blocked in a write.
+ * Node cannot reset a socket that is shutting down. Such a socket flushes its buffer first, or else a truncated reply would
+ * look complete. It keeps reading meanwhile, because its client may be blocked in a write.
  */
 export const resetSocket = (socket: Socket): void => {
   if (socket.destroyed) return
@@ -184,7 +184,7 @@ export class Multiplexer {
     header[0] = letter.charCodeAt(0)
     header.writeUInt32BE(id, 1)
     header.writeUInt32BE(bytes.length, 5)
-    // Each write wakes several processes of the engine, so the frames of one turn of the event loop go together.
+    // Each write wakes several engine processes, so the frames of one event loop turn are batched.
     if (this.unwritten.length === 0) setImmediate(() => this.flush())
     this.unwritten.push(header, bytes)
   }

@@ -1,4 +1,4 @@
-/** Closes the forwarded ports of a node before schism ends it, so that its clients are refused from the start (`forward.ts`). */
+/** Closes a node's forwarded ports before schism stops the node, so that even its first client is refused (`forward.ts`). */
 import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import { findNode } from '../../cluster.ts'
 import type { DockerNode } from '../node.ts'

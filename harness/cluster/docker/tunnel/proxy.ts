@@ -1,5 +1,5 @@
 /**
- * The near end of the tunnel: a proxy on the loopback interface, which connects only to the cluster's own addresses. It
+ * The local end of the tunnel: a proxy on the loopback interface, which connects only to the cluster's own addresses. It
  * answers when the node has answered, so a client learns of a refusal before it sends anything. It speaks two protocols:
  *
  * - SOCKS5 (RFC 1928) without authentication, for drivers in other languages.
@@ -26,7 +26,7 @@ export interface TunnelProxy {
 
 const SOCKS = 5
 
-/** How long a data connection and the line that names it wait for each other, ms. */
+/** How long to wait for a data connection to be paired with its control connection, ms. */
 const PAIRING_MS = 60_000
 
 export const startProxy = async (context: ProxyContext): Promise<TunnelProxy> => {
@@ -78,7 +78,7 @@ const serveNode = async (control: Socket, context: ProxyContext, unclaimed: Uncl
   try {
     control.write('OK')
     stream.attach(await unclaimed.claim(await takeLine(control)))
-    // A reset leaves no port in TIME_WAIT. macOS has only 16,000 for a minute.
+    // A reset avoids TIME_WAIT, which could use up the 16,000 ephemeral ports of macOS.
     resetSocket(control)
   } catch (error) {
     stream.reset()
@@ -98,7 +98,7 @@ const open = async (
   const stream = multiplexer.open(target)
   const giveUp = (): void => stream.reset()
   client.on('end', giveUp).on('close', giveUp)
-  // Without a read, the socket would not notice its end.
+  // Without a read, the socket would not emit 'end'.
   client.read(0)
   const failure = await stream.opened
   client.off('end', giveUp).off('close', giveUp)
@@ -128,7 +128,7 @@ const serveSocks = async (socket: Socket, context: ProxyContext): Promise<void> 
   else stream.attach(socket)
 }
 
-/** Some clients send an address as if it were a name. */
+/** Some clients send an IP address in the domain name field. */
 const takeHost = async (socket: Socket, addressType: number): Promise<string> => {
   if (addressType === 1) return (await take(socket, 4)).join('.')
   const text =
@@ -144,7 +144,7 @@ const takeLine = async (socket: Socket): Promise<string> => {
   return line.trim()
 }
 
-/** Reads exactly so many bytes. @throws if the connection ends first */
+/** Reads exactly `count` bytes. @throws if the connection ends first */
 const take = (socket: Socket, count: number): Promise<Buffer> =>
   new Promise((resolve, reject) => {
     const read = (): void => {

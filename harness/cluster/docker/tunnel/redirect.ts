@@ -1,13 +1,13 @@
 /**
- * Sends this process' TCP connections to the addresses of a cluster through the tunnel's proxy. Every driver that is written
- * in JavaScript connects by `Socket.prototype.connect`, so this also covers addresses that a driver learns from the cluster,
- * as those of Sentinel and Redis Cluster do. Connections to other addresses are not touched, and neither are those to a name:
- * Node fixes the port before it looks the name up.
+ * Redirects this process's TCP connections to cluster addresses through the tunnel's proxy. Every JavaScript driver calls
+ * `Socket.prototype.connect`, so this also covers addresses that a driver discovers at run time, as with Sentinel and Redis
+ * Cluster. Connections to other addresses are left alone. So are connections to host names, because Node fixes the port
+ * before it resolves the name.
  *
- * The socket stays in the state `connecting` until the node has accepted, and fails with the error of the real attempt. So
- * a driver sees a refusal as a refusal, and a cut link as a connection that takes too long.
+ * The socket stays `connecting` until the node has accepted, and fails with the error of the real attempt. So a driver sees
+ * a refusal as a refusal, and a cut link as a connect timeout.
  *
- * A user's test process loads this file, so it imports nothing but Node.
+ * A user's test process loads this file, so it imports only Node's built-in modules.
  */
 import { type LookupFunction, Socket, type TcpSocketConnectOpts } from 'node:net'
 import { constants } from 'node:os'
@@ -37,7 +37,8 @@ function connect(this: Socket, ...args: unknown[]): Socket {
   const { host = '', port } = options
   const route = routes.find(({ addresses }) => addresses.includes(host))
   if (route === undefined) return connectDirectly!.apply(this, args)
-  // Node looks up a name before it connects, and waits for any look-up that it is given.
+  // Node waits for the name lookup before it connects, so a custom lookup keeps the socket `connecting` until the proxy
+  // answers.
   const lookup: LookupFunction = (_, { all }, done) =>
     askProxy(this, route, `${host} ${port}`, (answer) => {
       if (answer !== 'OK') done(toError(answer, options), '')
@@ -46,7 +47,7 @@ function connect(this: Socket, ...args: unknown[]): Socket {
   const { localAddress: _, localPort: __, ...rest } = options
   const local = { host: 'schism-tunnel', port: route.dataPort, family: 4, lookup }
   connectDirectly!.call(this, { ...rest, ...local }, listener)
-  // Drivers name their servers by these.
+  // Drivers identify their servers by these properties.
   Object.defineProperties(this, {
     remoteAddress: { value: host, configurable: true },
     remotePort: { value: Number(port), configurable: true },
@@ -65,7 +66,7 @@ const readArguments = (given: readonly unknown[]) => {
   return { options: options as TcpSocketConnectOpts, listener }
 }
 
-/** Asks the proxy to connect to a node, and then tells it which local connection belongs to that one. */
+/** Asks the proxy to connect to a node, and then tells it which local data connection to pair with that stream. */
 const askProxy = (
   socket: Socket,
   { proxyPort }: Route,

@@ -12,9 +12,9 @@ import type { NetworkMember } from '../traffic/places.ts'
 const WAITS_MS = [20, 80, 400]
 
 /**
- * Whether the container's bridge is in this process' own network: we listen on the bridge's address, and the container
- * sends a packet there. The opposite probe would send packets out of this machine if the bridge is elsewhere. To have the
- * address is not enough, because a local and a remote engine often use the same one.
+ * Whether the container's bridge is in this process's own network: we listen on the bridge's address, and the container
+ * sends a packet to it. A probe in the other direction would leave this machine if the bridge is remote. Owning the address
+ * proves nothing, because a local and a remote engine often use the same one.
  */
 export const isRoutable = async (
   agent: Agent,

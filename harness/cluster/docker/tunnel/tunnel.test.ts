@@ -44,7 +44,7 @@ const findClosedPort = async (): Promise<Endpoint> => {
   return endpoint
 }
 
-/** A server that accepts nobody. One connection fills its queue, and after that it is as silent as a cut link. */
+/** A server that never calls accept. One connection fills its backlog, and after that it is as silent as a cut link. */
 const serveSilently = async (): Promise<Endpoint> => {
   const program = `use Socket; socket(S, AF_INET, SOCK_STREAM, 0); bind(S, pack_sockaddr_in(0, inet_aton('${host}')));
     listen(S, 0); syswrite(STDOUT, (unpack_sockaddr_in(getsockname(S)))[0]); <STDIN>`
@@ -72,14 +72,14 @@ describe.runIf(isLinux).each(['direct', 'tunnelled'])('a %s connection', (way) =
   })
   afterAll(() => tunnel?.close())
 
-  test('carries more than a window in both directions, and each ends by itself', async () => {
+  test('carries more than a window of data each way, and supports half-close', async () => {
     const endpoint = await serve(echoServer())
     const sent = [5_000_000, 1, 70_000].map((size) => randomBytes(size))
     const received = await Promise.all(sent.map((data) => buffer(connect(endpoint).end(data))))
     expect(received.map((data, n) => data.equals(sent[n]!))).toEqual([true, true, true])
   })
 
-  test('is refused before it is open', async () => {
+  test('to a closed port fails with ECONNREFUSED and never opens', async () => {
     const { port } = await findClosedPort()
     const [error] = await once(connect(port, host, expect.unreachable), 'error')
     expect(error).toMatchObject({ code: 'ECONNREFUSED', syscall: 'connect', address: host, port })
@@ -93,7 +93,7 @@ describe.runIf(isLinux).each(['direct', 'tunnelled'])('a %s connection', (way) =
     expect((await once(socket, 'error'))[0]).toMatchObject({ code: 'ECONNRESET' })
   })
 
-  test('gets a greeting, names its server, and can be used again', async () => {
+  test('receives a greeting, reports the address of the node, and can reconnect', async () => {
     const { port } = await serve(createServer((socket) => socket.end('welcome')))
     const socket = new Socket().setEncoding('utf8')
     for (let round = 0; round < 2; round++) {
@@ -103,7 +103,7 @@ describe.runIf(isLinux).each(['direct', 'tunnelled'])('a %s connection', (way) =
     }
   })
 
-  test('to a node that does not read fills up, and holds up no other', async () => {
+  test('to a node that does not read gets backpressure, and blocks no other connection', async () => {
     const stuck = connect(await serve(createServer({ pauseOnConnect: true })))
     stuck.write(Buffer.alloc(64 * 2 ** 20))
     await wait(200)
@@ -129,7 +129,7 @@ describe.runIf(isLinux)('the tunnel', () => {
     return opened
   }
 
-  test('keeps a client connecting while nobody answers, and sends nothing after it gave up', async () => {
+  test('keeps a client connecting while the relay is silent, and sends nothing after the client gives up', async () => {
     const { relay } = await open()
     const heard: string[] = []
     const endpoint = await serve(createServer((peer) => peer.on('data', (d) => heard.push(`${d}`))))
@@ -156,7 +156,7 @@ describe.runIf(isLinux)('the tunnel', () => {
     expect(await tryEcho(endpoint)).toBe('connect ENETDOWN')
   })
 
-  test('passes on a reset that the relay meets while it writes', async () => {
+  test('passes on a reset that the relay gets during a write', async () => {
     await open()
     const server = createServer({ pauseOnConnect: true })
     const socket = connect(await serve(server))
@@ -196,14 +196,14 @@ describe.runIf(isLinux)('the tunnel', () => {
     resetting.resetAndDestroy()
     await expectAttempts(2)
     closing.destroy()
-    // The end of this one is hidden behind its data.
+    // This client's end of stream is queued behind its unread data.
     const large = send(Buffer.alloc(2 * 2 ** 20)).end()
     await new Promise((resolve) => large.on('close', resolve))
     await expectAttempts(1)
     await tunnel.whileEnding([host], () => expectAttempts(0))
   })
 
-  test('speaks SOCKS5, and only to the nodes', async () => {
+  test('speaks SOCKS5, and connects only to the nodes', async () => {
     const { tunnel } = await open()
     const ask = async (target: Endpoint) => {
       const port = [target.port >> 8, target.port & 255]
@@ -218,7 +218,7 @@ describe.runIf(isLinux)('the tunnel', () => {
     expect(await ask({ ...endpoint, host: '127.0.0.3' })).toEqual([2, ''])
   })
 
-  test('has forwarded ports that refuse while the node does', async () => {
+  test('refuses connections to a forwarded port while the node refuses them', async () => {
     const { tunnel } = await open()
     const endpoint = await findClosedPort()
     const local = await tunnel.forward(endpoint)
@@ -230,7 +230,7 @@ describe.runIf(isLinux)('the tunnel', () => {
     expect(await tryEcho(local)).toBe('connect ECONNREFUSED')
     await serve(server, endpoint.port)
     await expect.poll(() => tryEcho(local)).toBe('hello')
-    // After a crash, only the first client is left in doubt.
+    // After a crash, only the first client gets an unknown outcome.
     server.close()
     expect(await tryEcho(local)).not.toBe('hello')
     expect(await tryEcho(local)).toBe('connect ECONNREFUSED')

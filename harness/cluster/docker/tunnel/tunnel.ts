@@ -23,7 +23,7 @@ import { Multiplexer, WINDOW_BYTES } from './multiplexer.ts'
 import { startProxy, type TunnelProxy } from './proxy.ts'
 import { redirectSockets } from './redirect.ts'
 
-/** In the name of the relay's container. A service of a compose file may be called `relay`. */
+/** Part of the name of the relay's container. Plain `relay` could collide with a service in a compose file. */
 export const RELAY = 'schism-relay'
 
 export interface TunnelRequest {
@@ -34,13 +34,14 @@ export interface TunnelRequest {
   readonly labels: Labels
   /** The network that the relay joins, or `host`. The engine gives it a free address there. */
   readonly network: string
-  /** The addresses of the nodes now. The tunnel leads to no others. */
+  /** The current addresses of the nodes. The tunnel connects to no others. */
   readonly listAddresses: () => readonly string[]
 }
 
 /**
- * Starts the relay, and redirects this process' connections to it. The container has the run's labels, and goes with them.
- * @returns with the tunnel, the addresses from which the nodes see clients come; undefined in the network `host`
+ * Starts the relay, and redirects this process's connections to it. The container has the run's labels, so it is removed
+ * with the run.
+ * @returns the tunnel, and the source addresses that nodes see for clients (undefined in the `host` network)
  */
 export const startTunnel = async (engine: Engine, request: TunnelRequest) => {
   const { name, image, labels, network, listAddresses } = request
@@ -128,7 +129,7 @@ export class OpenTunnel implements Tunnel {
     return (await this.forwards.get(key)!).local
   }
 
-  /** Runs work that ends the servers at these addresses. Their forwarded ports refuse from now on. */
+  /** Runs `work`, which stops the servers at these addresses. Their forwarded ports start to refuse connections first. */
   async whileEnding<T>(addresses: readonly string[], work: () => Promise<T>): Promise<T> {
     const releases = (await Promise.all(this.forwards.values()))
       .filter(({ target }) => addresses.includes(target.host))

@@ -9,7 +9,7 @@ export const sources = {
   arm64: { file: 'arm64.s', tools: 'aarch64-linux-gnu-' },
 } as const
 
-/** A shell command that assembles a file, and prints what `parseShim` reads. */
+/** A shell command that assembles a file and prints the input for `parseShim`. */
 export const assembleCommand = (file: string, tools: string): string =>
   [
     'set -e; out=$(mktemp -d)',
@@ -19,7 +19,7 @@ export const assembleCommand = (file: string, tools: string): string =>
     `echo code; perl -0777 -ne 'print unpack("H*", $_)' $out/code; rm -r $out`,
   ].join('; ')
 
-/** Reads what the command prints. @throws Error when it is something else */
+/** Parses the output of `assembleCommand`. @throws Error if it contains no code */
 export const parseShim = (printed: string): Shim => {
   const [symbols = '', code = ''] = printed.split('code\n')
   if (!/^([0-9a-f]{2})+$/.test(code.trim())) throw new Error(`not assembled: ${printed}`)
