@@ -14,7 +14,7 @@ const record = (name: string): string => join(corpus, 'snapshots', `${name}.json
 const schism = commandIn({ cwd: corpus })
 
 const empty = mkdtempSync(join(tmpdir(), 'schism-behaviour-'))
-// A copy: checking a run renews its verdict and its report.
+// Use a copy, because checking a run rewrites its verdict and its report.
 cpSync(join(corpus, 'histories/recorded'), join(empty, 'recorded'), { recursive: true })
 cpSync(join(corpus, 'findings/raft/RA3'), join(empty, 'findings/raft/RA3'), { recursive: true })
 afterAll(() => rmSync(empty, { recursive: true }))
@@ -41,12 +41,12 @@ const histories = readdirSync(corpus, { recursive: true, encoding: 'utf8' })
   .filter((path) => path.endsWith('.jsonl') && !path.includes('logs/'))
   .toSorted()
 
-test('the verdict on each stored history', { timeout: 300_000 }, async () => {
+test('the verdict on each stored history matches the snapshot', { timeout: 300_000 }, async () => {
   expect(histories.length).toBeGreaterThan(100)
   await expect(await verdicts(histories)).toMatchFileSnapshot(record('findings'))
 })
 
-test('the verdict on each log of Porcupine', { timeout: 300_000 }, async () => {
+test('the verdict on each Porcupine log matches the snapshot', { timeout: 300_000 }, async () => {
   const logs = readdirSync(join(corpus, 'histories/porcupine/jepsen-etcd')).toSorted()
   expect(logs.length).toBe(60)
   const paths = logs.map((name) => `histories/porcupine/jepsen-etcd/${name}`)
@@ -96,7 +96,7 @@ const commands = [
   '',
 ]
 
-test('the exit code of each command', { timeout: 300_000 }, async () => {
+test('the exit code of each command matches the snapshot', { timeout: 300_000 }, async () => {
   const codes: [string, number][] = []
   const inEmpty = commandIn({ cwd: empty })
   for (const line of commands) {
@@ -109,7 +109,7 @@ test('the exit code of each command', { timeout: 300_000 }, async () => {
   )
 })
 
-test('the names that can be typed', async () => {
+test('the names in "schism list" match the snapshot', async () => {
   const { stdout } = await schism('list', '--json')
   const paths = (value: unknown, path: string): readonly string[] => {
     if (typeof value !== 'object' || value === null)

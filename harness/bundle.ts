@@ -12,11 +12,11 @@ export interface BundleRequest {
   readonly text?: string
   /** Expressions to replace: each maps to its replacement as source text. */
   readonly define?: Readonly<Record<string, string>>
-  /** Finds a package that goes into the bundle; undefined leaves that to the bundler. `find` is as for `outside`. */
+  /** Resolves a package that is bundled; undefined leaves that to the bundler. `find` is as for `outside`. */
   readonly inside?: BundleRequest['outside']
   /**
-   * Decides whether a package stays outside the bundle: returns its file, or undefined to bundle it. @param find
-   * resolves a package as Node does from a file; undefined if it is not installed
+   * Decides whether a package stays outside the bundle: returns its file, or undefined to bundle it.
+   * @param find resolves a package as Node does from a file; undefined if it is not installed
    */
   readonly outside?: (
     name: string,

@@ -19,12 +19,12 @@ import { suggestion } from './suggestion.ts'
 
 /** Where a user's plug-in comes from. */
 export interface Origin {
-  /** As the user has named it. */
+  /** The path as the user wrote it. */
   readonly file: string
   readonly exportName: string
 }
 
-/** A plug-in that may be the user's own; then it has an origin. */
+/** A built-in or user-defined plug-in. Only user-defined ones have an origin. */
 export type Entry<P> = P & { readonly origin?: Origin }
 
 export interface Catalog {
@@ -121,7 +121,10 @@ const load = async <T>(path: string): Promise<T | undefined> => {
   return (await modules.get(path)!).default as T | undefined
 }
 
-/** A check asks for several plug-ins per history, and scanning their folders takes longer than judging a small one. */
+/**
+ * Cached, because a check loads several plug-ins per history, and scanning their folders takes longer than checking a small
+ * history.
+ */
 const ownFiles = new Map<keyof Catalog, ReturnType<typeof scan>>()
 
 const ownFilesOf = (kind: keyof Catalog): ReturnType<typeof scan> => {
@@ -132,7 +135,7 @@ const ownFilesOf = (kind: keyof Catalog): ReturnType<typeof scan> => {
 const filesOf = (kind: keyof Catalog, from: string): ReturnType<typeof scan> => {
   const files = folders[kind].flatMap((folder) => scan(join(from, folder)))
   if (kind !== 'checkers') return files
-  // The folders of checkers only order their imports. Users see one list, sorted like the files of one folder.
+  // Checkers are split into folders only to layer their imports. Users see one list, sorted by file name.
   return files.toSorted((a, b) => (a.name + extension < b.name + extension ? -1 : 1))
 }
 

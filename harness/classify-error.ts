@@ -6,8 +6,8 @@ import { EnvironmentError, Interrupted, messageOf, NotReady, UsageError } from '
 import { cleanText } from './foreign-text.ts'
 
 /**
- * The reason that a thrown value stands for.
- * @param otherwise the code of an error that schism did not foresee
+ * Maps a thrown value to a reason.
+ * @param otherwise the code for unexpected errors
  */
 export const classifyError = (error: unknown, otherwise: ReasonCode = 'bug'): Reason => {
   const code = findReasonCode(error) ?? otherwise

@@ -46,7 +46,7 @@ test('an abort ends a sleep', async () => {
   await sleep(realClock(), milliseconds(60_000), AbortSignal.abort())
 })
 
-test('time is whole ns and never runs backwards', () => {
+test('time is an integer and never runs backwards', () => {
   const clock = realClock()
   let last = clock.now()
   for (let n = 0; n < 10_000; n++) {

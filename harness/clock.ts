@@ -4,7 +4,7 @@
  */
 
 export interface Clock {
-  /** Whole ns since the clock's origin; never runs backwards. */
+  /** Integer nanoseconds since the clock's origin; never runs backwards. */
   now(): number
   /** Calls back once, `ns` from now, never before `after` has returned. Returns a function that cancels it. */
   after(ns: number, callback: () => void): () => void
@@ -91,7 +91,7 @@ export const seconds = (s: number): number => s * 1e9
 export const milliseconds = (ms: number): number => ms * 1e6
 
 /**
- * Waits for work, but not longer than `ms`. Work that is late goes on, unobserved.
+ * Waits at most `ms` for `work`. After the deadline the work is not cancelled, but its result is ignored.
  * @throws the error of the work, or the one that `late` returns
  */
 export const withDeadline = async <T>(

@@ -1,7 +1,6 @@
 /**
- * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code.
- * Node's default for uncaught errors is 1, which
- * would read as "violation found".
+ * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code. No error
+ * may escape: Node would exit with 1, which means "violation found".
  */
 import {
   type Conclusion,
@@ -21,8 +20,8 @@ import { Interrupted } from './errors.ts'
 import { addPasswordsIn, addSecretVariables } from './secrets.ts'
 
 /**
- * Runs a command, prints its output, and returns the exit code of the process. Never throws. @param giveUp ends the
- * process at the second Ctrl-C
+ * Runs a command, prints its output, and returns the exit code of the process. Never throws.
+ * @param giveUp ends the process at the second Ctrl-C
  */
 export const runCommandLine = async (
   argv: readonly string[],
@@ -63,7 +62,7 @@ const carryOut = async (
   }
   const known = argv[0] === '--version' ? [] : await commandsFor(name)
   const [command] = known.length === 1 ? known : []
-  // `check` takes no program, and its start is the one that users wait for most often.
+  // `check` has no Maelstrom options, and its start-up time matters most, so it skips this import.
   const words =
     name === 'check'
       ? argv
@@ -72,7 +71,7 @@ const carryOut = async (
   const plain = command && parsePlainArguments(command, words)
   if (command && plain) return command.run(plain, signal)
   const { createParser } = await import('./cli/parser.ts')
-  // yargs answers these itself. Any other command line that runs no command has judged nothing.
+  // yargs handles these itself. Any other command line that runs no command has no conclusion.
   const isAnswered = argv.includes('--help') || argv[0] === '--version'
   let conclusions: readonly Conclusion[] = isAnswered ? [VALID] : []
   const cli = createParser(words, {
@@ -111,7 +110,7 @@ class Interrupts {
     process.off('SIGHUP', this.hangUp)
   }
 
-  /** The terminal is gone, and faults must still be healed. This signal often comes twice. */
+  /** The terminal has closed, but faults must still be healed. SIGHUP often arrives twice, so it never forces an exit. */
   private readonly hangUp = (): void => {
     for (const output of [process.stdout, process.stderr]) output.on('error', () => {})
     this.controller.abort(new Interrupted())

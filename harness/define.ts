@@ -23,13 +23,13 @@ export const asDefinition = <T extends object>(kind: DefinitionKind, plugIn: T):
   [KIND]: kind,
 })
 
-/** Undefined for anything that no `define…` function has marked. */
+/** The kind of a plug-in; undefined if no `define…` function has marked the value. */
 export const kindOfDefinition = (found: unknown): DefinitionKind | undefined =>
   (found as { readonly [KIND]?: DefinitionKind } | null | undefined)?.[KIND]
 
 /**
  * Declares a system: its image, how a node starts, when the cluster is ready, a client for each data type, and what its
- * makers promise. As the default export of a file, it runs with `schism test ./FILE.ts`.
+ * vendor promises. As the default export of a file, it runs with `schism test ./FILE.ts`.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'

@@ -1,4 +1,4 @@
-/** Errors with a defined meaning. `classify-error.ts` says which reason each of them stands for. */
+/** Errors with a defined meaning. `classify-error.ts` maps them to reasons and exit codes. */
 import type { InfrastructureCode } from '../results/outcome.ts'
 import { maskSecrets } from './secrets.ts'
 
@@ -41,7 +41,7 @@ const quoteAnswer = (answer: unknown): string => {
         ? String(value)
         : value,
     ) ?? 'nothing'
-  // Half of a secret could not be masked later.
+  // Mask before truncating, because a truncated secret would no longer be recognized.
   const text = maskSecrets(json)
   const half = QUOTED_ANSWER / 2
   return text.length <= QUOTED_ANSWER ? text : `${text.slice(0, half)}…${text.slice(-half)}`
@@ -69,11 +69,14 @@ export class EnvironmentError extends Error {
  */
 export class BrokenClient extends EnvironmentError {}
 
-/** The system does not serve. At the start of a run that is an infrastructure failure; at its end, an observation. */
+/**
+ * The system does not serve requests. At the start of a run this is an infrastructure failure; at the end it is an
+ * observation.
+ */
 export class NotReady extends EnvironmentError {
   /**
-   * @param reason the system's own words
-   * @param log the last lines of the nodes at fault, each after its node's name; the message ends with them
+   * @param reason the system's own error message
+   * @param log the last log lines of the failing nodes, each prefixed with its node's name; appended to the message
    */
   constructor(
     readonly summary: string,
@@ -84,7 +87,7 @@ export class NotReady extends EnvironmentError {
   }
 }
 
-/** A fault could not be injected, or its evidence did not show. */
+/** A fault could not be injected, or there is no evidence that it took effect. */
 export class FaultWithoutEffect extends EnvironmentError {
   constructor(message: string) {
     super(message, 'fault-failed')

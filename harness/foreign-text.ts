@@ -1,7 +1,7 @@
 /** Makes text from a tested system or a received file safe to store and to show: no secrets, no terminal escapes. */
 import { maskSecrets } from './secrets.ts'
 
-/** Colours and cursor movements; titles, links and other strings; short sequences. They follow the character ESC. */
+/** What may follow ESC: CSI sequences (colours, cursor movements), control strings (titles, links), and short sequences. */
 const SEQUENCES = String.raw`\[[0-?]*[ -/]*[@-~]|[\]PX^_][^\x07\x1b\n]{0,4096}(?:\x07|\x1b\\)|[ -/]*[0-~]`
 
 /** All other control characters of ASCII, except tabs and ends of lines. */
@@ -20,13 +20,13 @@ const clean = (text: string, upperControls: RegExp): string => {
 /** Masks secrets and removes terminal escapes. */
 export const cleanText = (text: string): string => clean(text, /[\x80-\x9f]/g)
 
-/** The same for bytes, read as Latin-1, that may be UTF-8. They never get more. */
+/** Like `cleanText`, for bytes that were read as Latin-1 and may be UTF-8. The result is never longer than the input. */
 export const cleanBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9f]/g)
 
 /** Deeper data would overflow the stack. */
 const MAX_DEPTH = 200
 
-/** Changes every text in plain data. Parts without a change are not copied. */
+/** Applies `change` to every string in plain data, keys included. Unchanged parts are not copied. */
 export const mapTexts = <T>(data: T, change: (text: string) => string, depth = 0): T => {
   if (typeof data === 'string') return change(data) as T
   if (typeof data !== 'object' || data === null || depth > MAX_DEPTH) return data

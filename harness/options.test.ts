@@ -53,7 +53,7 @@ describe('the options in the catalog', () => {
 })
 
 describe('the options of a run', () => {
-  test('are stored as texts, and a workload receives the values of its own options only', () => {
+  test('are stored as strings, and a workload receives the values of its own options only', () => {
     const run = planRaft({ 'ops-per-key': '020', 'election-ms': '50' })
     expect(run.options).toMatchObject({ 'ops-per-key': '20', 'election-ms': '50', bug: 'none' })
     let received: unknown

@@ -1,4 +1,4 @@
-/** Turns the texts of options into the values that plug-ins receive, and checks the declarations of plug-ins. */
+/** Parses option strings into the values that plug-ins receive, and validates the option declarations of plug-ins. */
 import {
   type DeclaredValues,
   describeExpected,
@@ -14,7 +14,7 @@ import { suggestion } from './suggestion.ts'
 
 /**
  * Parses the options that a user gave, and adds the defaults of the others.
- * @param place begins each message, such as `--option` or `--template swizzle:`
+ * @param place prefix of error messages, such as `--option` or `--template swizzle:`
  * @throws UsageError for an unknown name or a value that is not allowed
  * @example parseOptions(workload.options, { 'ops-per-key': '20' }) // { 'ops-per-key': 20, values: 'unique', … }
  */
@@ -77,7 +77,7 @@ export const mergeOptions = (
 }
 
 /**
- * Checks declarations that no compiler has seen, such as those in a user's file.
+ * Validates declarations that were not type-checked, such as those in a user's file.
  * @returns the first problem, such as `options.keys.max: expected a number, found nothing`; undefined if there is none
  */
 export const findDeclarationProblem = (declared: object): string | undefined => {
@@ -121,7 +121,7 @@ const findWrongValue = (declaration: OptionDeclaration): WrongField | undefined 
   return ['drawn', `a list in which each value is ${expected}`]
 }
 
-/** A declaration holds values, which for some types differ from the texts that a user writes. */
+/** Describes the allowed values. Declarations hold parsed values, which for some types differ from what a user types. */
 const describeValues = (declaration: OptionDeclaration): string => {
   if (declaration.type === 'flag') return 'true or false'
   if (declaration.type === 'duration') return describeExpected({ ...declaration, type: 'number' })

@@ -1,15 +1,15 @@
 /**
- * The last check of everything that a process prints, whoever prints it: schism, a library, a worker thread or a user's
- * file. Secrets are masked, and only schism's own colours reach the terminal.
+ * Filters everything that the process prints, whether it comes from schism, a library, a worker thread or a user's file.
+ * Secrets are masked, and only the colour codes that schism uses reach the terminal.
  */
 import chalk from 'chalk'
 import { maskSecrets } from './secrets.ts'
 
-/** Bold, dim and the colours of text: they can neither hide nor move anything. */
+/** Bold, dim and foreground colours are safe: they cannot hide text or move the cursor. */
 const COLOUR = String.raw`\x1b\[(?:1|2|22|3[1-69])m`
 const COLOUR_OR_CONTROL = new RegExp(String.raw`(${COLOUR})|(?!\t|\r?\n)\p{Cc}`, 'gu')
 
-/** Writes control characters as JSON does, so that JSON and EDN keep their meaning. */
+/** Escapes control characters as JSON does, so that JSON and EDN keep their meaning. */
 const disarm = (text: string): string =>
   text.replace(COLOUR_OR_CONTROL, (found, colour: string | undefined) => {
     if (colour !== undefined) return chalk.level > 0 ? colour : ''
@@ -20,7 +20,7 @@ type Write = (chunk: string | Uint8Array, ...rest: unknown[]) => boolean
 
 const unguarded = new WeakMap<Write, Write>()
 
-/** Checks standard output and standard error from now on. */
+/** Filters standard output and standard error from now on. */
 export const guardOutput = (): void => {
   for (const stream of [process.stdout, process.stderr]) {
     const write = stream.write.bind(stream) as Write
@@ -33,7 +33,7 @@ export const guardOutput = (): void => {
   }
 }
 
-/** Writes past the check: schism's own cursor movements, and streams that must arrive byte for byte. */
+/** Bypasses the filter, for schism's own cursor movements and for streams that must arrive byte for byte. */
 export const writeUnguarded = (stream: NodeJS.WriteStream, chunk: string | Uint8Array): void => {
   const write = unguarded.get(stream.write as Write) ?? stream.write.bind(stream)
   write(chunk)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { compilePattern, findPatternProblem } from './patterns.ts'
 
-test('a pattern that would backtrack without end is matched at once', () => {
+test('a pattern that would cause catastrophic backtracking is matched quickly', () => {
   const pattern = compilePattern('^(.+)+x$')
   expect([pattern.test('a'.repeat(200)), pattern.test('aax')]).toEqual([false, true])
 })

@@ -1,15 +1,15 @@
-/** Regular expressions from plans. A pattern such as `(.+)+x` would make the usual engine backtrack for years. */
+/** Compiles regular expressions from plans without backtracking. On V8's default engine, `(.+)+x` takes exponential time. */
 import { setFlagsFromString } from 'node:v8'
 import { failuresOf } from './errors.ts'
 
-/** The flag for V8's engine whose time is linear in the text. */
+/** The flag that selects V8's linear-time engine. */
 const LINEAR = 'l'
 
 let isEnabled = false
 
-/** @throws SyntaxError for a wrong pattern, and for one with lookarounds, backreferences or counts above 16 */
+/** @throws SyntaxError for an invalid pattern, and for one with lookarounds, backreferences or counts above 16 */
 export const compilePattern = (pattern: string): RegExp => {
-  // Only on demand, because a changed flag makes Node compile its own modules anew.
+  // Set on demand, because changing a V8 flag makes Node recompile its built-in modules.
   if (!isEnabled) setFlagsFromString('--enable-experimental-regexp-engine')
   isEnabled = true
   return new RegExp(pattern, LINEAR)

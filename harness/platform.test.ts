@@ -1,4 +1,4 @@
-/** schism as macOS and Windows would run it, imitated on any machine. */
+/** Tests the code paths for macOS and Windows on any host, by faking `process.platform`. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,9 +1,10 @@
 /**
- * What differs between Linux, macOS and Windows in child processes. `results/platform.ts` has the same for paths and files.
+ * Hides how child processes differ between Linux, macOS and Windows. `results/platform.ts` does the same for paths and
+ * files.
  *
- * On Linux and macOS a child leads a process group, so that Ctrl-C does not reach it and one signal reaches all that it has
- * started. Windows has neither groups nor signals. There a child gets a hidden console of its own, `taskkill` ends its tree,
- * and Node ends it when its parent dies.
+ * On Linux and macOS each child leads a process group, so that Ctrl-C does not reach it and one signal reaches all its
+ * descendants. Windows has neither groups nor signals. There a child gets its own hidden console, `taskkill` kills its
+ * process tree, and Node kills it when its parent dies.
  */
 import {
   type ChildProcess,
@@ -33,26 +34,26 @@ export const ownTree = { detached: !isWindows, windowsHide: true } as const
 
 type Child = Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'>
 
-/** Signals a child and all that it has started. Does nothing without `hasSignals`, or if they have ended. */
+/** Signals a child and its descendants. Does nothing without `hasSignals`, or if they have ended. */
 export const signalTree = ({ pid }: Child, signal: NodeJS.Signals): void => {
   if (hasSignals && pid !== undefined) failuresOf(() => process.kill(-pid, signal))
 }
 
-/** Kills a child and all that it has started. The child's event `exit` follows. */
+/** Kills a child and its descendants. The child then emits `exit`. */
 export const killTree = (child: Child): void => {
   signalTree(child, 'SIGKILL')
-  // Windows soon gives the id of an ended process to another one.
+  // Windows reuses process IDs quickly.
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null
   const { pid } = child
   if (hasSignals || pid === undefined || !isRunning()) return
-  // By its full path, because Windows looks for a command in the working directory first.
+  // Use the full path, because Windows looks for a command in the working directory first.
   const taskkill = join(process.env.SystemRoot ?? 'C:\\Windows', 'System32', 'taskkill.exe')
   execFile(taskkill, ['/pid', `${pid}`, '/t', '/f'], { windowsHide: true }, () => {
     if (isRunning()) failuresOf(() => process.kill(pid, 'SIGKILL'))
   })
 }
 
-/** Asks a child to end: by SIGTERM, or on Windows by the end of its input. */
+/** Asks a child to exit: sends SIGTERM, or on Windows closes its standard input. */
 export const askToEnd = (child: ChildProcessWithoutNullStreams): void => {
   if (hasSignals) signalTree(child, 'SIGTERM')
   else child.stdin.end()
@@ -65,7 +66,10 @@ interface HelperOptions {
   readonly stderr?: 'ignore' | 'pipe' | 'inherit'
 }
 
-/** Starts a module of schism that survives Ctrl-C and the death of its parent, so that it can clean up. It ends by `killOwnTree`. */
+/**
+ * Forks a helper process that survives Ctrl-C and the death of its parent, so that it can clean up. It exits with
+ * `killOwnTree`.
+ */
 export const forkHelper = (module: URL, options: HelperOptions = {}): ChildProcess => {
   const { stdout = 'ignore', stderr = 'ignore', ...rest } = options
   // On Windows a detached process has no console, and cannot write to its parent's.
@@ -80,7 +84,7 @@ export const forkHelper = (module: URL, options: HelperOptions = {}): ChildProce
   return child
 }
 
-/** Ends a process from `forkHelper` at once, together with the children that are not helpers themselves. */
+/** Called in a helper from `forkHelper`: kills it and its children, except those that are helpers themselves. */
 export const killOwnTree = (): void =>
   void process.kill(isWindows ? process.pid : -process.pid, 'SIGKILL')
 
@@ -94,13 +98,13 @@ export const spawnProgram = (
     ? spawn(argv.map((word) => `"${word}"`).join(' '), { ...ownTree, env, shell: true })
     : spawn(argv[0]!, argv.slice(1), { ...ownTree, env })
 
-/** Whether a shell has ended because it could not start its command. cmd.exe may end with 1, and then only its message tells. */
+/** Whether a shell exited because it could not start its command. cmd.exe may exit with 1, so its message is checked too. */
 export const isNotStarted = (exitCode: number | null | undefined, errors = ''): boolean =>
   isWindows
     ? exitCode === 9009 || (exitCode === 1 && /^'.*' is not recognized as an/.test(errors))
     : exitCode === 126 || exitCode === 127
 
-/** Kills the process groups of its last line of input, and removes a folder. */
+/** Shell script: when its input closes, it kills the process groups listed on the last line and removes the folder `$0`. */
 const WATCHDOG =
   'while read -r line; do groups=$line; done; for group in $groups; do kill -s KILL -- "-$group"; done; rm -rf "$0"'
 
@@ -110,7 +114,10 @@ export interface Watchdog {
   stop(): void
 }
 
-/** Kills children and removes their folder when schism ends in whatever way. Windows ends the children by itself. */
+/**
+ * Kills children and removes their folder when schism exits, even by SIGKILL. Not needed on Windows, where children die with
+ * it.
+ */
 export const startWatchdog = (folder: string): Watchdog => {
   if (isWindows) return { watch: () => {}, stop: () => {} }
   const { stdin } = spawn('/bin/sh', ['-c', WATCHDOG, folder], {
@@ -152,19 +159,19 @@ export const isFile = (path: string): boolean => {
 
 const WINDOWS_ENDINGS = ['.exe', '.com', '.cmd', '.bat']
 
-/** Whether a file starts without an interpreter being named. Windows goes by its ending, the others by its mode. */
+/** Whether a file can be executed directly. Windows decides by the extension, other systems by the file mode. */
 export const isExecutable = (file: string): boolean =>
   isWindows
     ? WINDOWS_ENDINGS.some((ending) => file.toLowerCase().endsWith(ending))
     : failuresOf(() => accessSync(file, constants.X_OK)).length === 0
 
-/** The file of a program. On Windows `./node` also means `./node.exe`. */
+/** Resolves the path of a program. On Windows `./node` also means `./node.exe`. */
 export const findProgramFile = (path: string): string | undefined => {
   const endings = isWindows && path !== basename(path) ? WINDOWS_ENDINGS : []
   return [...endings, ''].map((ending) => path + ending).find(isFile)
 }
 
-/** What `spawn` must be given to start a command of the PATH; undefined if there is none. */
+/** Looks a command up on the PATH. Returns the name or path to pass to `spawn`; undefined if it is not found. */
 export const findOnPath = (command: string): string | undefined => {
   if (command !== basename(command)) return undefined
   const paths = (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, command))
@@ -176,5 +183,5 @@ export const findOnPath = (command: string): string | undefined => {
     .find((file) => isExecutable(file) && exists(file))
 }
 
-/** On Windows, `python3` is usually an advertisement for the Microsoft Store. */
+/** On Windows, `python3` is usually a stub that opens the Microsoft Store. */
 export const findPython = (): string => (isWindows ? (findOnPath('py') ?? 'python') : 'python3')

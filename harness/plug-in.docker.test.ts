@@ -22,7 +22,7 @@ const parts = [
     'bin',
     'scripts',
   ],
-  // With the build and its record, the compiler only has to do the new files.
+  // With the existing build output, the compiler only has to compile the new files.
   'dist',
   ...['package.json', 'downloads.lock.json', 'tsconfig.json', 'tsconfig.build.json'],
 ]
@@ -124,7 +124,10 @@ const toys: Readonly<Record<string, string>> = {
 const schism = (...args: string[]) =>
   execa('node', ['bin/schism.mjs', ...args], { cwd: house, reject: false })
 
-/** Behind a symbolic link the packages have other paths, and the compiler begins again. Hard links need one file system. */
+/**
+ * Prefers hard links: a symbolic link changes the packages' paths and forces a full rebuild. Hard links fail across file
+ * systems.
+ */
 const sharePackages = async (): Promise<void> => {
   const [from, to] = [join(root, 'node_modules'), join(house, 'node_modules')]
   if (!(await execa('cp', ['-alH', from, to], { reject: false })).failed) return
@@ -145,14 +148,14 @@ beforeAll(async () => {
 })
 afterAll(() => rmSync(house, { recursive: true, force: true }))
 
-test('all four are found by name', async () => {
+test('a new system, workload, fault and checker are found by name', async () => {
   const { stdout } = await schism('list', '--json')
   const { version: _, ...list }: Record<string, { name: string }[]> = JSON.parse(stdout)
   const names = Object.values(list).flatMap((entries) => entries.map(({ name }) => name))
   expect(names).toEqual(expect.arrayContaining(['toy-cache', 'toy-count', 'toy-nap', 'toy-rising']))
 })
 
-test('and work together: the fault takes effect, the checker gives a verdict', async () => {
+test('the new plug-ins work together: the fault takes effect and the checker gives a verdict', async () => {
   const { exitCode, stderr } = await schism(
     ...'test toy-cache --workload toy-count --faults toy-nap --time-limit 8 --rate 50'.split(' '),
     ...['--store', join(house, 'runs')],

@@ -1,12 +1,15 @@
-/** Helpers for promises that run side by side. */
+/** Helpers for concurrent promises. */
 
-/** Like Promise.all, but rejects only when all work has ended: a clean-up would miss what is still being created. */
+/**
+ * Like Promise.all, but rejects only after all promises have settled, so that clean-up does not miss resources still being
+ * created.
+ */
 export const settleAll = async <T extends readonly Promise<unknown>[]>(work: T) => {
   await Promise.allSettled(work)
   return Promise.all(work)
 }
 
-/** Returns a function that does one piece of work at a time, in the order of its calls. */
+/** Returns a function that runs tasks one at a time, in call order. */
 export const oneAtATime = () => {
   let last: Promise<unknown> = Promise.resolve()
   return <T>(work: () => Promise<T>): Promise<T> => {
@@ -22,13 +25,13 @@ export const succeeds = (work: Promise<unknown>): Promise<boolean> =>
     () => false,
   )
 
-/** How often `keepBusy` asks whether more work may run, ms. */
+/** How often `keepBusy` polls the concurrency limit, ms. */
 const WIDTH_MS = 100
 
 /**
- * Keeps as many pieces of work running as `width` allows, which may change meanwhile.
- * @param startNext starts one piece; returns undefined if there is none left
- * @throws the first error, when the other pieces have ended
+ * Runs tasks concurrently, up to `width()` at a time. The limit may change while they run.
+ * @param startNext starts one task; returns undefined if there is none left
+ * @throws the first error, after the running tasks have finished
  */
 export const keepBusy = async (
   width: () => number,

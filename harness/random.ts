@@ -9,7 +9,7 @@ import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus'
 import type { Random, Stream } from './plugin/random.ts'
 
 /**
- * The random numbers of a seed, which may be any whole number. Plug-ins get theirs from the run; use this to test them.
+ * Creates a random generator from a seed, which may be any integer. Use it to test plug-ins; a run provides their own.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'

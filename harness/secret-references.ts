@@ -1,6 +1,6 @@
 /**
- * A specification has `{env:NAME}` where a secret belongs. So `run.json`, findings, queue jobs and repeat commands have
- * only the name, and the process that executes the run takes the value from its own environment.
+ * Run specifications contain `{env:NAME}` in place of each secret. So `run.json`, findings, queue jobs and repeat commands
+ * store only the name, and the process that executes the run reads the value from its own environment.
  */
 import { ownValue } from '../checkers/core/maps.ts'
 import { UsageError } from './errors.ts'
@@ -15,7 +15,7 @@ import {
 
 const REFERENCE = /\{env:([A-Za-z_]\w*)\}/g
 
-/** The variable for a password that is in none of the user's. Further ones get a number. */
+/** The variable that schism creates for a password that no existing variable holds. Further ones get a numeric suffix. */
 const OWN_VARIABLE = 'SCHISM_PASSWORD'
 
 export const hasReference = (text: string): boolean => text.search(REFERENCE) >= 0
@@ -29,13 +29,13 @@ const listVariables = (): readonly (readonly [name: string, value: string])[] =>
     value && /^[A-Za-z_]\w*$/.test(name) ? [[name, value] as const] : [],
   )
 
-/** The variable from which the shell has probably taken a secret. */
+/** Finds the environment variable that the shell probably expanded to this secret. */
 const findVariable = (secret: string): string | undefined => {
   const names = listVariables().flatMap(([name, value]) => (value === secret ? [name] : []))
   return names.find(isSecretName) ?? (isCommonText(secret) ? undefined : names[0])
 }
 
-/** Child processes inherit the variable. */
+/** Stores a secret in a new environment variable, which child processes inherit. */
 const createVariable = (secret: string): string => {
   let name = OWN_VARIABLE
   for (let nth = 2; name in process.env; nth++) name = `${OWN_VARIABLE}_${nth}`
@@ -43,7 +43,7 @@ const createVariable = (secret: string): string => {
   return name
 }
 
-/** The reference that stands for a secret. */
+/** Returns the `{env:NAME}` reference for a secret, and creates the variable if necessary. */
 export const referToSecret = (secret: string): string => {
   if (secret === '' || hasReference(secret)) return secret
   addSecret(secret)
@@ -94,7 +94,7 @@ export const revealSecrets = (text: string): string =>
 /** Settings such as `yes`, `1000` or `7.2-alpine`. Any other value may be a password, whatever its name is. */
 const PLAIN_VALUE = /^(.{0,7}|v?\d{1,4}(\.\d{1,4}){1,3}(-[a-z]+)?)$/
 
-/** What a run stores of variables: null instead of each value that may be secret. */
+/** Prepares variables for storage: replaces each value that may be secret with null. */
 export const hideVariables = (
   variables: Readonly<Record<string, string>>,
 ): Record<string, string | null> =>

@@ -16,7 +16,7 @@ import { resolveSystem } from './user-systems/resolve.ts'
 const folder = mkdtempSync(join(tmpdir(), 'schism-secrets-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-test('a variable is masked if its name says so, or if it has a password in it', () => {
+test('a variable is masked if its name suggests a secret, or if its value contains a password', () => {
   const secret = ['PGPASSWORD', 'MYSQL_PWD', 'API_KEY', 'GH_TOKEN', 'SCHISM_QUEUE_SECRET']
   const plain = ['PWD', 'OLDPWD', 'PASSWORD_FILE', 'SSH_AUTH_SOCK', 'KEYSPACE']
   const names = [...secret, ...plain]
@@ -33,7 +33,7 @@ test('a secret is masked however it is escaped, also when colours interrupt it',
   expect(printed.map(cleanText)).toEqual(['"***"', '***', '***'])
 })
 
-test('a password such as postgres or 123456 garbles no command and no number', () => {
+test('a common password such as postgres or 123456 is not masked in commands or numbers', () => {
   for (const value of ['test', 'postgres', '123456']) addSecret(value)
   const text = 'schism test --client postgres --seed 91234567'
   expect(maskSecrets(text)).toBe(text)
@@ -53,7 +53,7 @@ test.each([
   "client --password 'pw1 x' -v",
   'client --db-password="pw1 x"',
   '/prefix?token=pw1&a=b',
-])('%s is stored without its password, and comes back whole', (text) => {
+])('%s is stored without its password, and can be restored', (text) => {
   const hidden = hideSecrets(text)
   expect(hidden).not.toContain('pw1')
   expect(hideSecrets(hidden)).toBe(hidden)
@@ -65,7 +65,7 @@ test.each(['ssh admin@{host} true', 'PGPASSWORD="$P" psql', 'node --bypass x.js 
   (text) => expect(hideSecrets(text)).toBe(text),
 )
 
-test('a run stores only plain settings of its variables', () => {
+test('a run stores the value of a variable only if it is a plain setting', () => {
   const plain = { AOF: 'yes', TAG: '7.2.10-alpine', UID: '1000' }
   const stored = hideVariables({ ...plain, DB_PASS: 'x', ANYTHING: 'canary-7341' })
   expect(stored).toEqual({ ...plain, DB_PASS: null, ANYTHING: null })
@@ -113,7 +113,7 @@ test.each([
   expect(hidePassword(address)).not.toContain('pw1'),
 )
 
-test('a log loses its secrets and escapes, also at the end of a chunk, and keeps all other bytes', async () => {
+test('cleaning a log removes secrets and escapes, even across chunks, and keeps all other bytes', async () => {
   addSecret('canary-ü-log')
   const logs = mkdtempSync(join(folder, 'logs-'))
   const filler = Buffer.alloc(2 ** 20 - 5, 'x')

@@ -1,6 +1,6 @@
 /**
- * The secrets that this process knows, and how they are masked. A process learns them from its environment, and from
- * the system that it loads. So child processes and queue workers know the same ones, and no job has to carry them.
+ * Collects secrets and masks them in text. Each process learns them from its environment and from the system that it loads,
+ * so child processes and queue workers know the same secrets, and jobs need not carry them.
  */
 
 type Variables = Readonly<Record<string, string | null | undefined>>
@@ -9,7 +9,7 @@ const MASK = '***'
 
 const SECRET_NAME =
   /PASSWORD|PASSWD|PASSPHRASE|SECRET|(TOKEN|PASS|CREDENTIALS?)(_|$)|(KEY|AUTH|COOKIE|[^D]PWD|PW)$/i
-/** `POSTGRES_PASSWORD_FILE` says where a secret is. */
+/** A name such as `POSTGRES_PASSWORD_FILE` holds the path of a secret, not the secret itself. */
 const PLACE_NAME = /_(FILE|PATH|DIR)$/i
 
 /** Whether the name of a variable or an option says that its value is secret. */
@@ -19,13 +19,13 @@ export const isSecretName = (name: string): boolean =>
 const SETTING = String.raw`(?:[\w-]*(?:password|passwd|requirepass|masterauth|secret|token|api[-_]?key)|(?:[\w-]*[-_])?(?:pass|pwd))`
 const BEFORE_VALUE = String.raw`(?<![\w-])(?:${SETTING}=|--${SETTING}\s+)`
 
-/** Where passwords stand in addresses and commands. The first group is the text before one, the second is the password. */
+/** Patterns for passwords in addresses and commands. Group 1 is the text before the password, group 2 the password. */
 const PLACES = [
   // `postgres://app:PASSWORD@host`, `redis://PASSWORD@host`, and `https://TOKEN@host` if it is too long for a user's name.
   /(:\/\/[^\s:/@{]{0,256}:)([^\s@][^\s]{0,1024})(?=@)/g,
   /(rediss?:\/\/)([^\s:/]{1,1024})(?=@)/g,
   /(https?:\/\/)([^\s:/@]{20,1024})(?=@)/g,
-  // `PGPASSWORD=…`, `?token=…`, `--requirepass …`. A shell fills in what begins with a dollar.
+  // `PGPASSWORD=…`, `?token=…`, `--requirepass …`. Values that begin with `$` are shell variables, not passwords.
   new RegExp(`(${BEFORE_VALUE}')([^']+)(?=')`, 'gi'),
   new RegExp(`(${BEFORE_VALUE}")([^"$][^"]*)(?=")`, 'gi'),
   new RegExp(String.raw`(${BEFORE_VALUE})([^\s'"$\x60&;|-][^\s'"&;|]*)`, 'gi'),
@@ -40,14 +40,14 @@ export const replacePasswords = (text: string, replace: (password: string) => st
   )
 
 /**
- * Whether a value also occurs where it is not meant, such as `test`, `postgres` or `123456`. Masking it would garble
+ * Whether a value is likely to occur in ordinary text, such as `test`, `postgres` or `123456`. Masking it would garble
  * commands, paths and numbers, and the gaps would give it away.
  */
 export const isCommonText = (value: string): boolean =>
   value.length < 6 || /^([a-z]{1,8}|[\d.]{1,15})$/.test(value)
 
 const known = new Set<string>()
-/** The known secrets, in all the ways in which programs print them. */
+/** The known secrets in the encodings that programs commonly print: plain, JSON, URL and base64. */
 const spellings = new Set<string>()
 let pattern: RegExp | undefined
 
@@ -72,11 +72,11 @@ const listSpellings = (text: string): readonly string[] => {
   ]
 }
 
-/** From now on this value is masked. */
+/** Registers a secret, so that it is masked from now on. */
 export const addSecret = (value: string): void => {
   if (known.has(value)) return
   known.add(value)
-  // Logs put a time before each line of a key.
+  // Mask each line of a multi-line key separately, because logs put a timestamp before every line.
   const lines = value.split('\n').map((line) => line.trim())
   for (const text of lines.filter((line) => !isCommonText(line)))
     for (const spelling of listSpellings(text)) if (!isCommonText(spelling)) spellings.add(spelling)

@@ -1,4 +1,4 @@
-/** Helps with a misspelled name. */
+/** Suggests a correction for a misspelled name. */
 import { distance } from 'fastest-levenshtein'
 
 /** "; did you mean …?" for a near miss, else "; known: …". */

@@ -104,7 +104,7 @@ describe('import rules', () => {
   })
 
   // Protocols reuse the systems' own clients for user-defined systems, and Maelstrom's workloads are made of ours.
-  // `systems/index.ts` is no system, but the public entry that lists them.
+  // `systems/index.ts` is not a system, but the public entry that lists them.
   test('a system imports no other system, a fault no other fault', () => {
     const unit = (path: string): string => path.split('/').slice(0, 2).join('/').replace('.ts', '')
     const wrong = product
@@ -120,7 +120,7 @@ describe('import rules', () => {
     expect(wrong).toEqual([])
   })
 
-  test('the harness names no system, workload or fault', () => {
+  test('the harness imports no system, workload or fault', () => {
     const wrong = product
       .filter(({ folder }) => folder === 'harness' || folder === 'results')
       .filter(({ imports }) =>
@@ -131,7 +131,7 @@ describe('import rules', () => {
   })
 })
 
-/** Folders from the ground up: each may import from those before it, and from the files directly in `harness/`. */
+/** Layers, lowest first: each may import from those before it, and from the files directly in `harness/`. */
 const floors = [
   'plugin',
   'generators',
@@ -162,7 +162,7 @@ const harnessFolder = (path: string): string | undefined => /^harness\/([^/]+)\/
 describe('the folders inside harness/', () => {
   const own = product.filter(({ folder }) => folder === 'harness')
 
-  test('are all in the order from the ground up', () => {
+  test('are all listed as layers', () => {
     const folders = new Set(own.flatMap(({ path }) => harnessFolder(path) ?? []))
     expect([...folders].toSorted()).toEqual(floors.toSorted())
   })
@@ -183,7 +183,7 @@ describe('the folders inside harness/', () => {
     expect(wrong).toEqual([])
   })
 
-  test('do not import the public face', () => {
+  test('do not import the public API', () => {
     const wrong = own.filter(({ imports }) =>
       imports.some(({ from }) => from === 'harness/index.ts'),
     )
@@ -200,7 +200,7 @@ describe('the folders inside harness/', () => {
   })
 })
 
-/** Folders from the ground up: each may import from those before it. */
+/** Layers, lowest first: each may import from those before it. */
 const checkerFloors = [
   'core',
   'shared',
@@ -217,7 +217,7 @@ describe('the folders inside checkers/', () => {
   const own = product.filter(({ folder }) => folder === 'checkers')
   const floorOf = (path: string): string => path.split('/')[1]!
 
-  test('hold every file, and are all in the order from the ground up', () => {
+  test('hold every file, and are all listed as layers', () => {
     const floors = new Set(all.map(({ path }) => floorOf(path)))
     expect([...floors].toSorted()).toEqual([...checkerFloors, 'testing'].toSorted())
   })
@@ -288,17 +288,17 @@ describe('access to the outside world', () => {
     expect(users.toSorted()).toEqual([...homes].toSorted())
   }
 
-  test('clocks', () => {
+  test('only clock.ts reads a clock', () => {
     only(/\bDate\.now|\bnew Date\(\)|\bperformance\.now|\bhrtime/, ['harness/clock.ts'])
   })
 
-  test('the end of the process', () => {
+  test('only main.ts calls process.exit', () => {
     only(/\bprocess\.exit\b/, ['harness/main.ts'])
   })
 
   const platform = ['harness/platform.ts', 'results/platform.ts', 'results/command-line.ts']
 
-  test('the operating system: only the search for an engine and its advice also depend on it', () => {
+  test('only the platform files, the run record and the Docker code check the operating system', () => {
     const users = product
       .filter(({ folder }) => folders.includes(folder))
       .filter(({ text }) => /\bprocess\.platform\b|\bisWindows\b/.test(withoutComments(text)))
@@ -308,11 +308,11 @@ describe('access to the outside world', () => {
     expect(users.toSorted()).toEqual([...platform, 'harness/run/plan.ts'].toSorted())
   })
 
-  test('process groups and signals, which Windows lacks', () => {
+  test('only platform.ts uses process groups and signals, which Windows lacks', () => {
     only(/\bdetached: |\bprocess\.kill\((?!.*, 0\))|\bconstants\.signals/, ['harness/platform.ts'])
   })
 
-  test('/proc and the tools of Linux: what reads or starts them also works without', () => {
+  test('outside vm/, only the listed files read /proc or start Linux tools', () => {
     const docker = ['controller', 'temp-folder', 'base-image']
     const reads = /\bread(File|link)(Sync)?\(['`]\/proc\//
     const starts =
@@ -331,12 +331,12 @@ describe('access to the outside world', () => {
   })
 
   // The machine runs on Linux only.
-  test('symbolic links, and quotes for a shell', () => {
+  test('only the listed files create symbolic links or quote for a shell', () => {
     only(/\bsymlink(Sync)?\(/, ['results/platform.ts', 'harness/vm/cache.ts'])
     only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts', 'harness/replay/shell.ts'])
   })
 
-  test('random numbers: every one comes from the seed', () => {
+  test('no product code calls Math.random', () => {
     only(/\bMath\.random\b/, [])
   })
 })

@@ -1,4 +1,4 @@
-/** Errors that nobody catches during a run. They need real processes: vitest has handlers of its own. */
+/** Uncaught errors during a run. These tests need real processes, because vitest installs its own handlers. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 })
 
-test('a driver that throws again and again during a fault costs neither the heal nor the verdict', async () => {
+test('if a driver keeps throwing during a fault, the fault is still healed and the verdict written', async () => {
   const port = await loopback.listen(createServer((_, response) => response.end('null')))
   writeFileSync(
     join(cwd, 'driver.cjs'),

@@ -17,23 +17,26 @@ const OWN_FOLDER = join(fileURLToPath(import.meta.url), '../..') + sep
 const watches = new Set<UncaughtWatch>()
 let hasAborted = false
 
-/** Whether an uncaught error has aborted a run of this process, whose state is unknown since then. */
+/** Whether an uncaught error has aborted a run in this process. If so, the state of the process is unreliable. */
 export const hasAbortedRun = (): boolean => hasAborted
 
 /**
  * Aborts the active runs. The handler of `uncaughtException` calls this first.
- * @returns false if no run accounts for the error, so that the process must end
+ * @returns false if the error cannot be attributed to a run, in which case the process must exit
  */
 export const passToRuns = (error: unknown): boolean => {
   const reason = classifyUncaught(error)
-  // The driver that aborted a run may throw again, which must not cost the report of that run.
+  // The driver that aborted a run may throw again, and the report of that run must still be written.
   if (watches.size === 0) return hasAborted && reason.code !== 'bug'
   hasAborted = true
   for (const watch of watches) watch.abort(reason)
   return true
 }
 
-/** The stack tells a driver's error from schism's own. `AsyncLocalStorage` would slow down every promise of a run. */
+/**
+ * Uses the stack trace to tell a driver's error from schism's own. `AsyncLocalStorage` would slow down every promise of a
+ * run.
+ */
 export const classifyUncaught = (error: unknown): Reason => {
   const place = findThrower(error)
   const isForeign = place !== undefined && !isOwn(place)
@@ -53,7 +56,7 @@ const isOwn = (place: string): boolean =>
     (folder) => place.startsWith(folder) && !place.includes('node_modules', folder.length),
   )
 
-/** What a run knows about uncaught errors. */
+/** Notifies a run of uncaught errors. */
 export interface Uncaught {
   /** Aborts at the first error, as at Ctrl-C. */
   readonly signal: AbortSignal
@@ -63,7 +66,7 @@ export interface Uncaught {
   takeReasons(): Promise<readonly Reason[]>
 }
 
-/** Passes uncaught errors to `run` while it is active. It must put `takeReasons` into its verdict. */
+/** Passes uncaught errors to `run` while it is active. `run` must add the result of `takeReasons` to its verdict. */
 export const withUncaught = async <T>(run: (uncaught: Uncaught) => Promise<T>): Promise<T> => {
   const watch = new UncaughtWatch()
   watches.add(watch)
@@ -93,7 +96,7 @@ class UncaughtWatch implements Uncaught {
   }
 
   async takeReasons(): Promise<readonly Reason[]> {
-    // Node reports a rejection only when no promise can continue, and a simulation may never pause.
+    // Node reports unhandled rejections only when the microtask queue is empty, and a simulation may never yield.
     await setImmediate()
     return this.reasons.splice(0)
   }

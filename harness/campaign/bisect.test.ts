@@ -39,12 +39,12 @@ test('a bad build costs one run if the finding always shows', async () => {
     expect(runs).toBeLessThanOrEqual(state === 'bad' ? 1 : 7)
 })
 
-test('builds that cannot be tested widen the answer', async () => {
+test('untestable builds widen the result only if they are next to the first bad build', async () => {
   expect(await search(10, 1, 1, [9, 10])).toMatchObject({ lastGood: 8, firstBad: [9, 10, 11] })
   expect(await search(4, 1, 1, [9, 10])).toMatchObject({ lastGood: 3, firstBad: [4] })
 })
 
-test('says so if all builds show it, or the newest does not', async () => {
+test('the result says if all builds reproduce the finding, or if the newest does not', async () => {
   expect((await search(0, 1)).result).toBe('always')
   expect((await search(20, 1)).result).toBe('not-reproduced')
 })

@@ -1,6 +1,14 @@
 /**
- * Finds the first of a series of builds that shows a finding, by binary search. A finding may show only in some runs, so each
- * build gets the sequential test of `results/sequential-test.ts`: it is bad after one violation, and good after enough runs without one.
+ * Finds the first build that reproduces a finding, like `git bisect` for a flaky test.
+ *
+ * It first runs the newest build, to estimate how often the finding reproduces. Then it does a binary search. A build is bad
+ * after one violation, and good after more clean runs than that rate can explain (`results/sequential-test.ts`). A build
+ * whose runs give no verdict is skipped, and the search tries the nearest other build.
+ *
+ * Example: of builds 0 to 7, build 5 introduced a bug that shows in every run. Build 7 fails 5 of 5 runs. Build 3 is good
+ * after 6 clean runs, build 5 is bad after one run, and build 4 is good. So the answer is 5.
+ *
+ * Without skipped builds it tests at most 1 + ⌈log₂ n⌉ of n builds. The rarer the finding, the more runs a good build needs.
  */
 import {
   type Conclusion,
@@ -26,9 +34,9 @@ export interface Measured extends Share {
 export interface BisectOptions<Build> {
   /** Oldest first; at least two. */
   readonly builds: readonly Build[]
-  /** Runs the finding on one build, with new seeds, until `isEnough` says so. */
+  /** Runs the finding on one build, with new seeds, until `isEnough` returns true. */
   readonly measure: (build: Build, isEnough: (soFar: Reproduction) => boolean) => Promise<Measured>
-  /** The finding must show at least once in so many runs of the last build. */
+  /** The finding must reproduce at least once in this many runs of the newest build. */
   readonly mostRuns: number
   readonly report: (step: Step<Build>) => void
 }
@@ -52,15 +60,15 @@ export type Bisection<Build> = { readonly steps: readonly Step<Build>[] } & (
     }
 )
 
-/** Violations of the last build from which its rate is estimated. More would cost more runs than they save. */
+/** The rate is estimated from this many violations of the newest build. More would cost more runs than they save. */
 const MEASURED = 5
-/** A build is skipped when its runs without a verdict outnumber the others by so many. */
+/** A build is skipped when its runs without a verdict outnumber the others by this many. */
 const MOST_UNJUDGED = 3
 
 export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bisection<Build>> => {
   const { builds, mostRuns, report } = options
   const steps: Step<Build>[] = []
-  // Any of the tests could call a bad build good.
+  // Each step could call a bad build good, so the error rate is divided among the steps (Bonferroni correction).
   const errorRate = ERROR_RATE / (1 + Math.ceil(Math.log2(builds.length)))
   let rate: Share | undefined
   const test = async (place: number): Promise<Step<Build>['state']> => {
@@ -116,13 +124,16 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
   return { steps, result: 'found', lastGood: builds[good]!, firstBad }
 }
 
-/** Stops at so many violations. Gives up after so many runs with a verdict, for each violation that it still needs. */
+/**
+ * Stops at `limit.violations`. Gives up after `limit.runs` runs with a verdict, plus as many again for each violation seen,
+ * or when too many runs have no verdict.
+ */
 const isEnough = ({ violations, runs, unjudged }: Reproduction, limit: Share): boolean =>
   violations >= limit.violations ||
   runs >= limit.runs * (1 + violations) ||
   unjudged >= runs + MOST_UNJUDGED
 
-/** A bisection is valid if it names one build. */
+/** A bisection is valid if it narrows the cause down to exactly one build. */
 export const concludeBisection = (bisection: Bisection<unknown>, message: string): Conclusion => {
   if (bisection.result === 'found' && bisection.firstBad.length === 1) return VALID
   // If even the newest build cannot be run, the cause is not in the builds.

@@ -78,7 +78,7 @@ export interface BuildOptions {
   readonly signal: AbortSignal
 }
 
-/** Makes the function with which `bisect` tests a build. It throws the signal's reason when that aborts. */
+/** Creates the `measure` function for `bisect`. That function throws the signal's reason after an abort. */
 export const measureBuilds =
   (options: BuildOptions): BisectOptions<Build>['measure'] =>
   async (build, isEnough) => {
@@ -105,7 +105,7 @@ export const measureBuilds =
   }
 
 const makeJob = async ({ version, image, commit }: Build, options: BuildOptions): Promise<Job> => {
-  // The finding's own seed is the most likely to show it, and would make it seem more frequent than it is.
+  // Use a random seed: the finding's own seed is more likely to reproduce it, and would inflate the measured rate.
   const spec = { ...options.spec, seed: randomInt(LARGEST_SEED) }
   const keep = 'unless-valid'
   if (commit !== undefined)
@@ -118,7 +118,7 @@ const makeJob = async ({ version, image, commit }: Build, options: BuildOptions)
   return { spec: { ...plain, ...defined({ image, systemVersion: version }) }, keep }
 }
 
-/** An absolute path into the user's repository would lead out of the commit's checkout. */
+/** Makes paths into the user's repository relative, so that they resolve inside the checkout of the tested commit. */
 const withRelativePaths = async (spec: RunSpec): Promise<RunSpec> => {
   const root = await git('rev-parse', '--show-toplevel')
   const move = (word: string): string =>

@@ -1,5 +1,5 @@
 /**
- * A campaign is a search that goes on after a violation, and remembers what it has learnt. It first runs the seeds that
+ * A campaign is a hunt that continues after a violation and saves its state between sessions. It first runs the seeds that
  * failed in earlier sessions. Then it runs new seeds (`../hunt/seed-chooser.ts`), and between them it repeats its
  * findings, to measure how often they occur and to notice when they are fixed (`findings.ts`).
  */
@@ -32,7 +32,7 @@ export interface CampaignOptions extends SearchOptions {
   readonly folder: string
   readonly hunt: Hunt
   readonly catalog: Catalog
-  /** Minimizes a violation for at most so many ms, and stores the smallest run. */
+  /** Minimizes a violation for at most `limitMs`, and stores the smallest run. */
   readonly minimize: (violation: Violation, effort: Effort, limitMs: number) => Promise<Finding>
   /** Time limit for minimizing one violation, ms. */
   readonly shrinkMs: number
@@ -41,7 +41,7 @@ export interface CampaignOptions extends SearchOptions {
   readonly warn: (line: string) => void
 }
 
-/** Violations that may wait for the end of a minimization; each holds all calls of its run. */
+/** Limit on the violations that wait for a minimization to finish. Each keeps all calls of its run in memory. */
 const MOST_WAITING = 200
 const SAVE_MS = 1000
 const SAVES_A_LINE = 10
@@ -54,7 +54,7 @@ export class Campaign {
   private readonly oldSeeds: { readonly finding: CampaignFinding; readonly seed: number }[]
   /** Descriptions of the work in progress. */
   private readonly trying = new Map<object, string>()
-  /** Findings whose minimized run is impossible in the present configuration. */
+  /** Findings whose minimized run is impossible in the current configuration. */
   private readonly impossible = new Set<CampaignFinding>()
   private readonly inTurn = oneAtATime()
   private waiting = 0
@@ -93,7 +93,7 @@ export class Campaign {
     }
   }
 
-  /** An open finding that this session could neither show nor close keeps the campaign from being valid. */
+  /** The session is not valid while an open finding has been neither reproduced nor closed. */
   conclude(more: readonly Reason[]): Summary {
     const unseen = this.findings.open.filter((finding) => !this.findings.isSeen(finding))
     const open = unseen.map(
@@ -169,7 +169,7 @@ export class Campaign {
     return result
   }
 
-  /** The system, its version and the options of the command line are the present ones: one of them may be the fix. */
+  /** Plans a repetition with the current system, version and command-line options, because any of them may contain the fix. */
   private planRepeat(finding: CampaignFinding): RunRecord | undefined {
     const { record, hunt, catalog, warn } = this.options
     const { system, userSystem, variables, cluster, promise, systemVersion, image } = hunt
@@ -193,7 +193,7 @@ export class Campaign {
         options: { ...Object.fromEntries(drawn), ...hunt.options },
         seed: record.nextSeed++,
       }
-      // The record may come from anywhere, such as the cache of a CI job.
+      // The record is untrusted input: it may come from the cache of a CI job, for example.
       const { workload, schedule } = spec
       const code = listCode(defined({ workload, schedule }))
       requireTrust(CAMPAIGN_FILE, [...code, ...listTextOptions(request, catalog, hunt.options)], {})
@@ -208,8 +208,8 @@ export class Campaign {
   }
 
   /**
-   * The finding that a run shows, if any. Minimizes its violation if none is known; meanwhile the next violation waits,
-   * because it may be the same.
+   * Returns the finding that a run reproduces, if any. A violation that matches no open finding is minimized first.
+   * Minimizations run one at a time, because the next violation may turn out to be the same finding.
    */
   private async classify(result: RunResult | undefined): Promise<CampaignFinding | undefined> {
     const violation = result && findViolation(result)

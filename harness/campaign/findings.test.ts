@@ -8,7 +8,7 @@ import { Findings } from './findings.ts'
 const catalog = await loadCatalog()
 const open = (all: CampaignFinding[] = []) => new Findings(all, catalog, () => {})
 
-/** Only what the grouping reads, of a violation and of its minimized run. */
+/** A stub for both a violation and its minimized run, with only the fields that grouping reads. */
 const showing = (type: string, ...faults: readonly string[]) =>
   ({
     run: { id: faults.join(), schedule: { episodes: faults.map((fault) => ({ fault })) } },
@@ -17,7 +17,7 @@ const showing = (type: string, ...faults: readonly string[]) =>
     plan: { violates: { summary: type } },
   }) as unknown as Finding & Violation
 
-/** Repeats findings as long as they ask for it. @returns the number of runs */
+/** Repeats findings until none needs another repetition. @returns the number of runs */
 const repeatAll = async (findings: Findings, play: (nth: number) => boolean | undefined) => {
   for (let runs = 0; ; runs++) {
     const finding = findings.chooseRepeat(new Set())
@@ -51,7 +51,7 @@ test('a finding that repetitions never showed is gone, but is not called fixed',
   expect(findings.all).toMatchObject([{ state: 'gone', says: expect.not.stringContaining('%') }])
 })
 
-test('a run that needs fewer kinds of faults takes the place of the earlier one', () => {
+test('a run that needs fewer kinds of faults replaces the earlier run of its finding', () => {
   const findings = open()
   findings.add(showing('lost', 'clock-jump', 'kill'), [])
   findings.add(showing('lost', 'kill'), [])
@@ -70,7 +70,7 @@ test('a later session closes a finding that no longer occurs, and reopens it whe
   expect(again.history.map(({ event }) => event)).toEqual(['found', 'fixed', 'reopened'])
 })
 
-test('one violation ends the test, and runs without a verdict close nothing', async () => {
+test('a finding stays open after one violation, and also if its runs have no verdict', async () => {
   const seen = open(await measure())
   expect(await repeatAll(seen, (nth) => nth === 14)).toBe(14)
   const broken = open(await measure())

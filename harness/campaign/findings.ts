@@ -1,9 +1,15 @@
 /**
- * The findings of a campaign, grouped by cause, and the tests of whether they are fixed. Nobody can read the cause from a history,
- * so two violations count as one finding if they show the same anomaly, and one needs the kinds of faults of the other.
+ * Groups the violations of a campaign into findings, and decides when a finding is fixed.
  *
- * The tested code can only change between two sessions of a campaign. So each session tests each open finding once, against the
- * rate that earlier sessions measured.
+ * A history does not reveal the root cause, so grouping is a heuristic. Two violations are one finding if they show the same
+ * anomaly and the fault kinds of one (outage, disk, clock, membership) include those of the other.
+ *
+ * The tested code can change only between sessions. So each session applies one sequential test
+ * (`results/sequential-test.ts`) to each open finding, against the reproduction rate that earlier sessions measured.
+ *
+ * Example: a stale read under a partition and a stale read after a kill are one finding, because both faults are outages. A
+ * stale read that needs only a clock jump is another. If a finding reproduced in 10 of 30 repetitions, a later session marks
+ * it fixed after 15 clean ones.
  */
 import type { CampaignFinding } from '../../results/campaign.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -13,20 +19,26 @@ import { wallTime } from '../clock.ts'
 import type { Finding } from '../minimize/finding.ts'
 import type { Violation } from '../minimize/violation.ts'
 
-/** The rate of a finding is known well enough after so many repetitions have shown it. Others get at most so many runs for that. */
+/**
+ * A finding is repeated to measure its rate until it has reproduced `violations` times, but at most `runs` times per
+ * session.
+ */
 const MEASURED = { violations: 10, runs: 500 }
 const KEPT_SEEDS = 5
-/** A finding that would need more runs for its test is closed without one, after so many. */
+/** If the test would need more than `needed` runs, the finding is closed as gone, not as fixed, after `runs` clean runs. */
 const UNTESTED = { needed: 1000, runs: 30 }
 
-/** The anomaly that a checker reports when it has no better name. It may have the cause of any other anomaly of that checker. */
+/**
+ * The generic anomaly of a checker. It may share its cause with any other anomaly of that checker, so it matches all of
+ * them.
+ */
 const UNNAMED = 'nonlinearizable'
 
 /** What this session knows about a finding. */
 interface Test {
   /** Whether any run of this session has shown it. */
   isSeen: boolean
-  /** Repetitions without the anomaly, while it has not been seen. */
+  /** Clean repetitions before its first reproduction in this session. */
   misses: number
   /** Runs that are in progress or still to come, and that could show it. */
   open: number
@@ -104,7 +116,7 @@ export class Findings {
     finding.state = 'open'
   }
 
-  /** The finding whose test or rate needs another repetition most, if any does. */
+  /** Of the open findings that need more repetitions, returns the one with the fewest in this session. */
   chooseRepeat(except: ReadonlySet<CampaignFinding>): CampaignFinding | undefined {
     const isNeeded = (finding: CampaignFinding): boolean => {
       const { isSeen, misses, open, repeats } = this.tests.get(finding)!
@@ -127,7 +139,7 @@ export class Findings {
     const test = this.tests.get(finding)!
     test.repeats++
     const isShown = await this.whileOpen(test, play)
-    // Meanwhile a smaller run may have taken its place.
+    // `add` may have replaced the finding's minimized run in the meantime.
     if (isShown === undefined || this.tests.get(finding) !== test) return
     if (isShown) this.confirm(finding, 'its minimized run shows it')
     if (!test.isSeen) {
@@ -181,7 +193,10 @@ export class Findings {
     this.printLine(`${finding.id} ${event}: ${says}`)
   }
 
-  /** Whether the first faults include all kinds of the others. A partition and a crash are of one kind: both cause a failover. */
+  /**
+   * Whether `faults` includes every kind of fault in `others`. Partitions and crashes are one kind, because both cause a
+   * failover.
+   */
   private covers(faults: readonly string[], others: readonly string[]): boolean {
     const kindOf = (fault: string): string => {
       const { needs = [], acts } = this.catalog.faults.get(fault) ?? {}
@@ -206,7 +221,7 @@ const showsSame = (
   (finding.plan.violates.checker === checker &&
     [...finding.anomalies, ...anomalies].includes(UNNAMED))
 
-/** The runs without the anomaly that close a finding, and whether they are enough to call it fixed. */
+/** The number of clean runs that closes a finding, and whether that is enough to call it fixed. */
 const planTest = ({ repeats }: CampaignFinding) => {
   const needed = countRunsNeeded(repeats)
   return needed <= UNTESTED.needed

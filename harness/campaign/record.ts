@@ -9,13 +9,13 @@ import type { Hunt } from '../hunt/draw.ts'
 import { describeOutcomes } from '../hunt/search.ts'
 import type { Inputs } from '../queue/inputs.ts'
 
-/** A running campaign saves its record every second. After this time without that, it was killed; ms. */
+/** A running campaign saves its record every second, so a record older than this means that it was killed; ms. */
 const SILENCE_MS = 10_000
 
 export const isLive = ({ isRunning, updatedAt }: CampaignRecord): boolean =>
   isRunning && wallTime().getTime() - Date.parse(updatedAt) < SILENCE_MS
 
-/** Everything that determines the runs, by the names under which a user knows it. */
+/** Everything that determines the runs, keyed by the names that users see. */
 export const describeConfiguration = (
   hunt: Hunt,
   { schism, files, commit }: Inputs,
@@ -38,7 +38,7 @@ export const describeConfiguration = (
 
 /**
  * Reads the record of an earlier session, or makes a new one.
- * @param warn is told what has changed since that session
+ * @param warn is called with what has changed since that session
  * @throws UsageError if that session still runs, or tested another system
  */
 export const openRecord = (
@@ -90,13 +90,13 @@ export const openRecord = (
   return { ...rest, configuration }
 }
 
-/** Runs with new seeds. */
+/** Counts the runs with new seeds; repetitions are not included. */
 export const countRuns = ({ outcomes }: Pick<CampaignRecord, 'outcomes'>): number =>
   Object.values(outcomes).reduce((sum, count) => sum + count, 0)
 
 const MOST_POINTS = 400
 
-/** Adds the present to the timeline. Its last point is always the present, and the others are evenly spaced. */
+/** Updates the timeline. The last point is always the current state; older points are thinned out to at most `MOST_POINTS`. */
 export const addPoint = (record: CampaignRecord): void => {
   const { timeline, tookMs, situations, findings } = record
   const s = tookMs / 1000
@@ -114,7 +114,7 @@ export const addPoint = (record: CampaignRecord): void => {
 
 const RATE_S = 600
 
-/** Runs with new seeds per hour, in the last minutes of the session that began at this time of the timeline. */
+/** Runs with new seeds per hour, over the last `RATE_S` seconds of this session, which began at `sinceMs` on the timeline. */
 export const measureRate = ({ timeline }: CampaignRecord, sinceMs: number): number => {
   const now = timeline.at(-1)!
   const fromS = Math.max(sinceMs / 1000, now.s - RATE_S)

@@ -16,14 +16,14 @@ export const conclusionFields = ({ outcome, reasons }: Conclusion) => ({
   code: exitCodeOf([{ outcome, reasons }]),
 })
 
-/** What a case's run means. A finding of a correct build passes if its run is valid. */
+/** Concludes a case from its run. A finding in a correct build passes if its run is valid, because the bug is then fixed. */
 export const concludeCase = ({ run, finding }: Case, { verdict }: RunResult): Summary => {
   const summary = concludeRuns([verdict], run.expect)
   const isGone = finding !== undefined && run.expect === undefined && summary.outcome === 'valid'
   return isGone ? { ...summary, expected: 'no longer reproduces' } : summary
 }
 
-/** @param folder the path of the run is relative to this one; absent: it stays as it is */
+/** @param folder if given, the path of the run is recorded relative to it */
 export const recordCase = (
   one: Case,
   result: RunResult,

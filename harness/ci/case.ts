@@ -24,7 +24,7 @@ export interface Case {
 }
 
 export interface CaseContext {
-  /** The configuration file, which begins every error message. */
+  /** The configuration file, used as the prefix of error messages. */
   readonly source: string
   readonly config: CiConfig
   readonly catalog: Catalog
@@ -39,8 +39,8 @@ export const describeFaults = ({ faults = [], template, planFile }: RunRequest):
   planFile ?? template ?? (faults.join(',') || 'none')
 
 /**
- * Chooses where a case runs: as it says itself, otherwise as the configuration says. `auto` simulates a reference
- * system if the case prefers that, or if no container engine answers.
+ * Chooses the cluster of a case: its own setting, otherwise that of the configuration. `auto` simulates a reference system
+ * if the case prefers that, or if no container engine is available.
  */
 export const chooseCaseCluster = (
   system: ResolvedSystem,

@@ -69,7 +69,7 @@ const resolveEntrySystem = async (
   return system
 }
 
-/** Paths in the configuration begin at its folder. */
+/** Paths in the configuration are relative to its folder. */
 const movePaths = (given: UserSystem, resolvePath: CaseContext['resolvePath']): UserSystem => {
   if (typeof given === 'string') return looksLikeFile(given) ? resolvePath(given) : given
   if (!('program' in given)) return mapPaths(given, resolvePath)
@@ -97,7 +97,10 @@ const listFiles = ({ workload, faults = [], template = [], plugIns = [] }: Entry
   }
 }
 
-/** Several entries may test a system with different plug-ins. The finding gets one that has all those that it uses. */
+/**
+ * Several entries may test the same system with different plug-ins. Prefers an entry that has every plug-in that the finding
+ * uses.
+ */
 const findEntrySystem = (
   { system, workload, checkers = [], schedule }: FindingPlan,
   all: readonly ResolvedSystem[],
@@ -148,7 +151,7 @@ const makeFindingCase = async (
   }
 }
 
-/** A finding may come from anywhere, so only the configuration may name a file to load. */
+/** Findings are untrusted input, so only the configuration may name a file to load. */
 const requireName = ({ system, userSystem }: SystemSpec): string => {
   if (userSystem === undefined && !looksLikeFile(system)) return system
   throw new UsageError(
@@ -156,7 +159,7 @@ const requireName = ({ system, userSystem }: SystemSpec): string => {
   )
 }
 
-/** A finding can also bring code in an image, in commands for the nodes, or in an option. */
+/** Rejects a finding that would run code that the configuration does not name: an image, node commands, or an option. */
 const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Catalog): void => {
   const list = (spec: RunRecord) => [...listCode(spec), ...listTextOptions(spec, catalog)]
   const named = entries.flatMap((one) => (one.run.system === run.system ? list(one.run) : []))

@@ -1,4 +1,4 @@
-/** Configurations: every kind of mistake is one line that names the file, the place and what there is instead. */
+/** Configurations. Every mistake gives a one-line error that names the file, the field and what was expected. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
@@ -101,7 +101,7 @@ describe('a configuration', () => {
     expect(expected('finding primary-backup set-lost-1121')).toBeUndefined()
   })
 
-  test('may be a finding’s plan, which has its own defaults', async () => {
+  test('may use the plan of a finding, which supplies its own defaults', async () => {
     const findings = join(import.meta.dirname, '../../corpus/findings')
     const config = readConfig('c.json', { runs: [{ system: 'raft', plan: 'raft/RA3/plan.json' }] })
     const [one] = await makeCases({
@@ -200,7 +200,7 @@ describe('errors are one line', () => {
   })
 })
 
-describe('the file of one', () => {
+describe('a configuration file', () => {
   const config = { runs: [{ system: 'raft' }] }
 
   test('is JSON, JavaScript or TypeScript', async () => {
@@ -223,7 +223,7 @@ describe('the file of one', () => {
     ['broken.ts', 'export default {\n  runs: [ oh no ]\n}', /broken\.ts:2:\d+: /],
     ['empty.ts', 'export const x = 1', /empty\.ts: expected a configuration as its default export/],
     ['throws.ts', 'throw new Error("on purpose")', /throws\.ts: .*on purpose/],
-  ])('reports %s', async (name, text, message) => {
+  ])('is rejected with a reason: %s', async (name, text, message) => {
     const path = text === undefined ? join(folder, name) : file(name, text)
     await expect(loadConfig(path)).rejects.toThrow(message)
   })

@@ -95,7 +95,7 @@ export const entrySystem = z.union([z.string(), ...systemKinds]).transform((syst
 
 export type WrittenSystem = z.input<typeof entrySystem>
 
-/** What a configuration may write for a parameter. */
+/** The type that a configuration file may use for a parameter. */
 export type Written<
   Name extends ParameterName,
   D = (typeof runParameters)[Name],
@@ -182,8 +182,9 @@ export type CiConfig = z.infer<typeof config>
 export type CiOptions = z.input<typeof config>
 
 /**
- * Validates a configuration. @param source the file name, which begins every error message @throws UsageError for the
- * first problem
+ * Validates a configuration.
+ * @param source the file name, used as the prefix of error messages
+ * @throws UsageError for the first problem
  */
 export const readConfig = (source: string, found: unknown): CiConfig =>
   parseSettings(source, config, found, (place) =>
@@ -192,7 +193,7 @@ export const readConfig = (source: string, found: unknown): CiConfig =>
 
 /**
  * Validates settings that a user has written.
- * @param fieldsAt the fields at a place outside of a system, among which a mistyped key gets a suggestion
+ * @param fieldsAt returns the valid fields at a path (except inside `system`), to suggest one for a mistyped key
  * @throws UsageError for the first problem
  */
 export const parseSettings = <T>(

@@ -1,4 +1,4 @@
-/** What a matrix comes to in which nothing was run. */
+/** The outcome of a matrix in which no case ran. */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** Shards put together: every case, the worst exit code, and nothing said of a shard that is not there. */
+/** Merging shards keeps every case, returns the worst exit code, and reports missing shards. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,7 +30,7 @@ describe('merged shards', () => {
     expect(record.cases.map(({ run }) => run)).toEqual(['../a/runs/1', '../b/runs/2'])
   })
 
-  test('return the worst exit code, a violation above all', () => {
+  test('return the worst exit code, and a violation outranks all others', () => {
     const interrupted = { ...ended.unknown, outcome: 'interrupted' } as const
     const codeOf = (...endings: Partial<CaseRecord>[]): number =>
       mergeRecords(
@@ -72,7 +72,7 @@ describe('merged shards', () => {
   })
 })
 
-describe('their folders', () => {
+describe('shard folders', () => {
   const write = (path: string, text: string): void => {
     mkdirSync(join(folder, path), { recursive: true })
     writeFileSync(join(folder, path, 'ci.json'), text)
@@ -93,7 +93,7 @@ describe('their folders', () => {
     ['{', /ci\.json is not JSON/],
     [JSON.stringify({ ...shard(1, 1), version: 2 }), /ci\.json: version: /],
     [JSON.stringify({ ...shard(1, 1), cases: [{ name: 'x' }] }), /ci\.json: cases\.0\./],
-  ])('reject an invalid record: %#', (text, message) => {
+  ])('are rejected if their record is invalid: %#', (text, message) => {
     write('bad', text)
     expect(() => readRecords([join(folder, 'bad')])).toThrow(message)
     expect(() => readRecords([join(folder, 'nowhere')])).toThrow(/nowhere: found no ci\.json in it/)

@@ -66,7 +66,7 @@ export const mergeRecords = (all: readonly StoredCi[], folder: string): CiRecord
   }
 }
 
-/** Returns the cases with run paths relative to another folder. Only their outcomes decide how they count. */
+/** Returns the cases with run paths relative to another folder. Results and exit codes are recomputed from the outcomes. */
 const collectCases = ({ folder: from, record }: StoredCi, folder: string): readonly CaseRecord[] =>
   record.cases.map((one) => ({
     ...one,
@@ -84,7 +84,7 @@ const withoutDuplicates = (cases: readonly CaseRecord[]): readonly CaseRecord[] 
   })
 }
 
-/** Finds out whether the records of one configuration together have every test of one matrix. */
+/** Checks that the shards of one configuration belong to the same matrix and cover all of it. Returns the problems. */
 const findGaps = (parts: readonly CiRecord[]): readonly Reason[] => {
   const { config, matrix } = parts[0]!
   const gap = (what: string): Reason => ({ code: 'infrastructure', message: `${config}: ${what}` })

@@ -1,4 +1,4 @@
-/** Reports that cannot be written: it is said, the others are written, and what was found stands. */
+/** If a report cannot be written, the error is printed, the other reports are written, and a violation still counts. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ beforeEach(() => {
 })
 
 test('an unwritable report is an error for a valid matrix, but a violation outranks it', () => {
-  // A folder lies where the file should.
+  // Block the path of the file with a folder.
   mkdirSync(join(folder, 'junit.xml', 'x'), { recursive: true })
   const page = join(folder, 'no', 'where.md')
   const env = { GITHUB_STEP_SUMMARY: page }
@@ -53,7 +53,7 @@ test('the summary of a step respects the size limit', () => {
   expect(sizeBehind(SUMMARY_BYTES + 1)).toBe(SUMMARY_BYTES + 1)
 })
 
-test('unwritable events do not end the run, and are still printed', () => {
+test('if the event file cannot be written, nothing throws and events are still printed', () => {
   const lines: string[] = []
   const own = join(folder, 'events')
   mkdirSync(own)

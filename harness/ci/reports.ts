@@ -23,7 +23,7 @@ export const makeFolder = (folder: string): void => {
 
 /**
  * Writes and prints all reports. If one cannot be written, the error is printed and the others are still written.
- * @returns what decides the exit code
+ * @returns the conclusions that determine the exit code
  */
 export const publishReports = (
   record: CiRecord,

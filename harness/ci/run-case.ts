@@ -1,4 +1,7 @@
-/** Executes one case. A finding gets further seeds, because after a change of the code its own may no longer show it. */
+/**
+ * Executes one case. A finding is also tried with further seeds, because after a code change its own seed may no longer
+ * reproduce it.
+ */
 import type { Executor, Job, RunResult } from '../executor/executor.ts'
 import { measureReproduction, withSeeds } from '../executor/reproduction.ts'
 import { isSeeded } from '../minimize/finding.ts'
@@ -7,7 +10,7 @@ import { listChangedInputs } from '../vm/machine.ts'
 import type { Case } from './case.ts'
 import { concludeCase } from './case-record.ts'
 
-/** Seeds for a finding, its own included. In the machine, each takes a quarter of a minute or more. */
+/** Number of seeds to try for a finding, including its own. In the virtual machine each run takes 15 s or more. */
 const SEEDS = { inMemory: 48, machine: 8 }
 
 export const runCase = async (
@@ -36,7 +39,7 @@ export const runCase = async (
   return executor.run({ spec: { ...run, seed: Math.min(...seeds) }, keep: 'unless-valid' }, signal)
 }
 
-/** In the machine, the same inputs give the same run, so other seeds are tried only if the inputs have changed. */
+/** The virtual machine is deterministic, so other seeds are tried there only if its inputs have changed. */
 const countSeeds = ({ run, finding }: Case, own: RunResult): number => {
   if (backends[run.cluster].isInMemory) return SEEDS.inMemory
   const changed = listChangedInputs(finding?.machine?.inputs, own.run?.machine?.inputs)

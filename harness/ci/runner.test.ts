@@ -1,4 +1,4 @@
-/** Which cases are retried, repeated or left out; with an executor that answers as it is told. */
+/** Which cases are retried, repeated or left out. The executor is a stub with scripted results. */
 import { describe, expect, test } from 'vitest'
 import type { FindingPlan } from '../../results/finding.ts'
 import type { Job, RunResult } from '../executor/executor.ts'
@@ -119,8 +119,8 @@ describe('a finding of a fixed bug', () => {
   })
 })
 
-describe('time', () => {
-  test('that does not suffice for a case skips it, with the reason', async () => {
+describe('the time budget', () => {
+  test('skips a case that does not fit, and gives the reason', async () => {
     const cases = [caseOf('long', { timeLimitS: 3600 }), caseOf('short')]
     const { records, jobs } = await run(cases, [resultOf('valid')], {
       timeBudget: new TimeBudget(600_000),
@@ -132,7 +132,7 @@ describe('time', () => {
     ])
   })
 
-  test('that ends during a case stops it; a violation found by then counts', async () => {
+  test('stops a running case when it expires, but a violation found by then counts', async () => {
     const stopped = async (result: RunResult, signal = new AbortController().signal) => {
       const timeBudget = new TimeBudget(500)
       const slowly = async (): Promise<RunResult> => {
@@ -149,7 +149,7 @@ describe('time', () => {
     expect(await stopped(resultOf('violation', 'interrupted'))).toMatchObject([
       { result: 'violation', code: 1 },
     ])
-    // By the time that it ends the user has interrupted as well: that is what counts.
+    // If the user has also interrupted, the interrupt takes precedence over the budget.
     const controller = new AbortController()
     const interrupted = stopped(resultOf('interrupted'), controller.signal)
     controller.abort()

@@ -97,7 +97,7 @@ class Attempts {
     if (share.runs > 0) this.record = { ...record, again: withInterval(share) }
   }
 
-  /** The record of a case that must not start, with the reason. */
+  /** Returns a "not run" record if the user has interrupted or the case does not fit the budget. */
   private recordIfRefused(): CaseRecord | undefined {
     const { signal, timeBudget } = this.running
     if (signal.aborted) return recordCaseNotRun(this.one, 'not run: interrupted', [INTERRUPTION])
@@ -135,7 +135,7 @@ class Attempts {
     return { ...recordCase(one, result, folder), ...durations }
   }
 
-  /** Whatever the tested system does wrong is a violation or unknown, and is never retried. */
+  /** Only infrastructure failures are retried. Misbehaviour of the tested system is a violation or unknown, and is final. */
   private mayRetry({ verdict }: RunResult, retries: number): boolean {
     const { config, timeBudget } = this.running
     if (verdict.outcome !== 'error' || !isInfrastructure(verdict.reasons[0]!)) return false

@@ -31,7 +31,7 @@ test('the first cases cover every workload and fault, then every combination, th
   expect(new Set(combinations).size).toBe(8)
 })
 
-test('a seed gives its own sample, and always the same', () => {
+test('the same seed gives the same sample, and another seed a different one', () => {
   const first = (seed: number) =>
     sampleCases(matrix, { ...budget, seed })
       .slice(0, 4)

@@ -48,8 +48,15 @@ const simulationsFirst = (cases: readonly Case[]): readonly Case[] => [
 ]
 
 /**
- * Takes one case of every combination before a second one (which differs only in its seed). Prefers combinations whose
- * entry, system, workload, faults and size have been chosen least. O(cases × combinations).
+ * Orders cases so that a short prefix covers many different traits: entry, system, workload, faults, size and cluster.
+ *
+ * Cases with equal traits, such as the seeds of one test, form a combination. Each round takes one case from every
+ * combination. Within a round the choice is greedy: the next case is the one whose traits have been chosen least often.
+ *
+ * Example: with the workloads register and set and the faults kill and pause, register/kill is followed by set/pause, so two
+ * cases cover all four values. The other two combinations follow, and only then a second seed.
+ *
+ * The greedy choice costs O(cases × combinations).
  */
 const spreadTraits = (cases: readonly Case[]): readonly Case[] => {
   const combinations = new Map<string, Case[]>()

@@ -1,4 +1,4 @@
-/** Shards: every case in exactly one, the same on every machine, and about as much time in each. */
+/** Every case is in exactly one shard, every machine computes the same split, and shards take about equally long. */
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -26,7 +26,7 @@ const estimateMs = ({ run }: Case): number => estimateRunMs(run)
 
 const sumOf = (some: readonly number[]): number => some.reduce((sum, one) => sum + one, 0)
 
-/** The shortest longest part there can be, by trying all ways to part them. */
+/** The optimal makespan (duration of the longest shard), by brute force over all assignments. */
 const best = ([cost, ...rest]: readonly number[], of: number, loads = Array(of).fill(0)): number =>
   cost === undefined
     ? Math.max(...loads)

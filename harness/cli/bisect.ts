@@ -53,7 +53,7 @@ export const bisectCommand = defineCommand({
         `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
       )
     const builds = await listBuilds(args, recorded)
-    // Among the user's runs, these would change what `latest` means.
+    // These runs get their own folder, so that they do not change what `latest` refers to.
     const context = createContext(args, join(storeOf(args), storeFolders.bisect), signal)
     const { printLine } = context
     printLine(`looking for ${anomaly} in ${builds.length} builds`)

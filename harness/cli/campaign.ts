@@ -57,7 +57,7 @@ export const campaignCommand = defineCommand({
       const listWorkers = queue && (() => queue.listWorkers())
       const campaign = new Campaign({ ...opened, record, folder, listWorkers, warn })
       const failures: Reason[] = []
-      // What was found until then still counts.
+      // If the campaign fails, its findings so far are still reported.
       await campaign.run().catch((error: unknown) => {
         const { code, message } = classifyError(error)
         if (code === 'bug') throw error

@@ -39,7 +39,7 @@ const changed = (change: (records: EtcdRecords) => unknown, seed = 1): EtcdRecor
   return records
 }
 
-/** A response of the first watch that reports an acknowledged put of an existing key, and its place. */
+/** A response of the first watch that reports an acknowledged put of an existing key, and its index. */
 const findUpdate = ({ operations, watches: [{ Responses }] }: EtcdRecords) => {
   const isAcknowledged = ({ Value }: Json): boolean =>
     operations.some(
@@ -148,7 +148,7 @@ test('a store that was not empty at the start is unknown', () => {
   expect(verdict).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('empty') })
 })
 
-test('a long value equals its hash', () => {
+test('a watch event may report a long value by its hash', () => {
   const Put = { Key: 'k', Value: { Value: 'abcdefghijklmnopqrstuvwxyz' } }
   const report = (Hash: number): EtcdRecords => ({
     operations: [

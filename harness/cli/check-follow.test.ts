@@ -39,7 +39,7 @@ test('a file that is empty at first is followed until its first violation', asyn
   expect(exitCode).toBe(1)
 })
 
-test('at the end mark, the ordinary check judges what had to wait', async () => {
+test('at the end marker, the full check finds anomalies that a prefix cannot prove', async () => {
   const { exitCode, stdout } = await followPieces(
     operation('add', 1) + operation('read', null, []),
     END,
@@ -49,7 +49,7 @@ test('at the end mark, the ordinary check judges what had to wait', async () => 
   expect(exitCode).toBe(1)
 })
 
-test('half a line is not read, and Ctrl-C prints what is known', async () => {
+test('an incomplete last line is ignored, and Ctrl-C prints the result so far', async () => {
   const lines = ['invoke\t:write\t12', 'ok\t:write\t12', 'invoke\t:read\tnil', 'ok\t:read\t1']
   writeFileSync(join(cwd, 'log'), lines.map((line) => `INFO  jepsen.util - 0\t:${line}`).join('\n'))
   expect((await schism('check', 'log', '--quiet')).exitCode).toBe(1)

@@ -23,10 +23,10 @@ export interface FollowOptions {
 /** The time limit of the last check after Ctrl-C, ms. */
 const LAST_CHECK_MS = 5000
 
-/** The least time between two lines of progress, ms. */
+/** Minimum time between two progress lines, ms. */
 const PROGRESS_MS = 10_000
 
-/** @returns the first settled violation, the verdict of the whole history, or what is known at Ctrl-C */
+/** @returns the first definite violation, the verdict of the complete history, or the partial result at Ctrl-C */
 export const followHistory = async (
   inputs: readonly JudgeInput[],
   options: FollowOptions,
@@ -48,7 +48,7 @@ export const followHistory = async (
   const result = await follow({ input, limits, reportMode, signal, onCheck })
   if (typeof result !== 'string') return result
   const pool = new JudgePool(limits, reportMode, 1)
-  // The run writes its own verdict, which also knows what went wrong around it.
+  // Read-only, because the run writes its own verdict, which also includes infrastructure failures.
   const checkWhole = () => pool.judge({ ...input, isReadOnly: true })
   try {
     if (result === 'ended') return await checkWhole()

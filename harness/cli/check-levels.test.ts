@@ -8,7 +8,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const stale = file('stale.edn', staleRead)
 
-describe('a level of consistency', () => {
+describe('the consistency level', () => {
   test('is linearizable by default', async () => {
     const { results, exitCode } = await judged(stale)
     expect(exitCode).toBe(1)
@@ -16,7 +16,7 @@ describe('a level of consistency', () => {
     expect(results[0].notes.join()).toMatch(/independent keys/)
   })
 
-  test('may be several, and all of them', async () => {
+  test('may be a list of levels, or all', async () => {
     const { results } = await judged('-c', 'linearizable,sequential', stale)
     expect(Object.keys(results[0].checkers)).toEqual(['linearizable', 'sequential'])
     const all = await schism('check', stale, '--consistency', 'all')
@@ -58,7 +58,7 @@ describe('transactions', () => {
       /--version-order: not needed, because the reads of list-append contain the version order/,
     ],
     [['--initial', '1'], /--initial: initial state 1: expected a list of elements/],
-  ])('%s is refused', async (args, message) => {
+  ])('cannot be checked with %s', async (args, message) => {
     const { exitCode, stderr } = await schism('check', skew, '-m', 'list-append', ...args)
     expect(stderr).toMatch(message)
     expect(exitCode).toBe(254)
@@ -76,7 +76,7 @@ describe('transactions', () => {
     expect(await checkers('-c', 'sequential')).toEqual(['sequential'])
   })
 
-  test('of registers, with sources for the order of their values', async () => {
+  test('on registers use --version-order to infer the order of writes', async () => {
     const path = file('register.edn', [
       event(0, 'invoke', 'txn', '[[:w 1 1]]'),
       event(0, 'ok', 'txn', '[[:w 1 1]]'),

@@ -1,11 +1,11 @@
-/** When `schism check` uses more than one thread. */
+/** Decides when `schism check` uses more than one thread. */
 import { statSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import type { Slots } from '../executor/slots.ts'
 
 /** One thread usually checks this much within the delay. */
 const SMALL_BYTES = 2 ** 20
-/** Processor time, because more threads do not help on a busy machine. */
+/** Measured in CPU time, because more threads do not help on a busy machine. */
 const DELAY_MS = 2000
 const POLL_MS = 200
 
@@ -29,7 +29,7 @@ const sizeOf = (path: string): number => {
     const stats = statSync(path)
     return stats.isFile() ? stats.size : Number.POSITIVE_INFINITY
   } catch {
-    // Reading the file reports what is wrong.
+    // The error is reported later, when the file is read.
     return 0
   }
 }

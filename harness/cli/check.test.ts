@@ -1,4 +1,4 @@
-/** `schism check` on histories from elsewhere: options, bounds, what is said. */
+/** `schism check` on histories from other tools: options, limits and messages. */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
@@ -10,7 +10,10 @@ const root = join(import.meta.dirname, '..', '..')
 const { folder, schism, judged, file } = ednFolder()
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** A compare-and-set fails although the register held what it expected: another client's reason, or a violation. */
+/**
+ * A compare-and-set fails although the register held the expected value. That is a violation only if failure means a
+ * mismatch.
+ */
 const refused = file('refused.edn', [
   event(0, 'invoke', 'write', '5'),
   event(0, 'ok', 'write', '5'),
@@ -189,7 +192,7 @@ describe('an inferred model', () => {
     expect(await notes(set, '--model', 'set')).toEqual([])
   })
 
-  test('of transactions on registers is the stronger one, with a note on the other', async () => {
+  test('is multi-register for transactions on registers, with a note that suggests rw-register', async () => {
     const path = file('moment.edn', [
       event(0, 'invoke', 'txn', '[[:w 1 1] [:r 2 nil]]'),
       event(0, 'ok', 'txn', '[[:w 1 1] [:r 2 nil]]'),
@@ -331,7 +334,7 @@ describe('invalid options: 254 and one line, for any number of files', () => {
     expect(exitCode).toBe(254)
   })
 
-  test('transactions of other micro-operations', async () => {
+  test('transactions with unknown micro-operations are refused', async () => {
     const path = file('increment.edn', [event(0, 'invoke', 'txn', '[[:inc 1 2]]')])
     const { exitCode, stderr } = await schism('check', path)
     expect(stderr).toMatch(
@@ -383,7 +386,7 @@ test('a run also has an availability check and notes on its logs', async () => {
   expect(result.checkers.availability.stats).toBeDefined()
   expect(result.notes).toContainEqual(expect.stringMatching(/^panic: 1 line.*n1\.log/))
 
-  // Judged again, a run that the environment failed is still one.
+  // Checking a run again preserves its infrastructure failure.
   const path = join(run, 'verdict.json')
   const reasons = [{ code: 'fault-failed', message: 'partition: a probe passed' }]
   writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), reasons }))

@@ -1,4 +1,6 @@
-/** `schism ci` on containers: an interrupt in the middle of a run heals, keeps, reports and leaves nothing behind. */
+/**
+ * `schism ci` on containers: an interrupt during a run keeps the run's files, writes the reports and removes the containers.
+ */
 import {
   existsSync,
   mkdtempSync,
@@ -19,7 +21,7 @@ const root = join(import.meta.dirname, '..', '..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-ci-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** The first run's id, once clients have done something in it. */
+/** The first run's id, once its history has some operations. */
 const begun = async (store: string): Promise<string> => {
   for (;;) {
     const [id] = existsSync(store) ? readdirSync(store).filter((name) => name !== 'latest') : []
@@ -29,7 +31,7 @@ const begun = async (store: string): Promise<string> => {
   }
 }
 
-test('Ctrl-C in the middle of a run', async () => {
+test('Ctrl-C during a run exits with 130, keeps its files and removes its containers', async () => {
   const run = { system: 'raft', workload: 'register', cluster: 'docker', timeLimit: 120, seeds: 2 }
   writeFileSync(join(folder, 'c.json'), JSON.stringify({ runs: [run] }))
   const command = [join(root, 'bin', 'schism.mjs'), 'ci', 'c.json', '--output', 'out', '--quiet']

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { type CaseRecord, type CiRecord, ciRecord } from '../../results/ci/record.ts'
 import { commandIn } from '../testing/command.ts'
 
-/** Each plays whole matrices, on a machine that may be busy. */
+/** These tests run whole matrices, on a machine that may be busy. */
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })
 
 const root = join(import.meta.dirname, '..', '..')
@@ -20,7 +20,7 @@ const stepSummary = join(folder, 'step-summary.md')
 const start = (args: readonly string[], env: Record<string, string> = {}) =>
   commandIn({ cwd: folder, env: { GITHUB_ACTIONS: '', ...env } })(...args)
 
-/** A system of one's own that does nothing, and does not even say that it is ready. */
+/** Writes a user-defined system that does nothing and never becomes ready. */
 const own = (name: string, code = ''): string => {
   writeFileSync(
     join(folder, name),
@@ -58,7 +58,7 @@ const configOf = (name: string, config: object): string => {
 const recordIn = (output: string): CiRecord =>
   ciRecord.parse(JSON.parse(readFileSync(join(folder, output, 'ci.json'), 'utf8')))
 
-describe('one of each', () => {
+describe('a matrix with one case of each outcome', () => {
   let ended: Awaited<ReturnType<typeof start>>
   let cases: readonly CaseRecord[]
   beforeAll(async () => {
@@ -89,7 +89,7 @@ describe('one of each', () => {
     ])
   })
 
-  test('gives the reason: the proof, the problem, the number of retries', () => {
+  test('explains each case with its proof, its problem or its retries', () => {
     const [, violation, unknown, environment, lost, unexpected, known, long] = cases
     expect(violation).toMatchObject({ again: { violations: 2, runs: 2 }, seed: 4 })
     expect(violation!.detail).toContain('the operations that prove it')
@@ -124,7 +124,7 @@ describe('one of each', () => {
     expect(kinds).toEqual(new Set(['begin', 'case-begin', 'case-end', 'retry', 'again', 'end']))
   })
 
-  test('writes reports for CI services, and on GitHub the page and the annotations of the step', () => {
+  test('writes reports for CI services, and on GitHub the step summary and annotations', () => {
     for (const name of ['junit.xml', 'results.tap', 'summary.md'])
       expect(readFileSync(join(folder, 'all', name), 'utf8')).toContain('raft register')
     const page = readFileSync(stepSummary, 'utf8')
@@ -153,7 +153,7 @@ describe('the exit code of a matrix', () => {
   test.each([
     [['ci', 'nowhere.json'], /^schism: nowhere\.json: no such file$/],
     [['merge', 'nowhere'], /^schism: nowhere: found no ci\.json in it or its subfolders$/],
-  ])('%j is 254 and one line', async (args, says) => {
+  ])('is 254, with a one-line error, for %j', async (args, says) => {
     const { exitCode, stderr } = await start(args)
     expect(stderr).toMatch(says)
     expect(exitCode).toBe(254)

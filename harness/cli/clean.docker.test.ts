@@ -1,4 +1,4 @@
-/** What `schism clean` and `schism doctor` print where an engine answers. */
+/** What `schism clean` and `schism doctor` print when a container engine is available. */
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
@@ -14,7 +14,7 @@ const readDocument = async (command: string) => {
   return document
 }
 
-test('clean --json prints a document of the schema', async () => {
+test('clean --json prints a document that matches its schema', async () => {
   await readDocument('clean')
 })
 

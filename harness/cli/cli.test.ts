@@ -189,7 +189,7 @@ describe('bad histories: 254, file and line', () => {
     expect(stderr.trim()).not.toContain('\n')
   })
 
-  test('a folder without a run', async () => {
+  test('a folder without a run is refused', async () => {
     mkdirSync(join(folder, 'empty'))
     const { exitCode, stderr } = await schism('check', join(folder, 'empty'))
     expect(stderr).toMatch(/not a run's folder/)
@@ -206,7 +206,7 @@ describe('bad histories: 254, file and line', () => {
 })
 
 describe('check', () => {
-  test('a valid history is 0, a violation is 1 with its proof', async () => {
+  test('exits with 0 for a valid history, and with 1 and a proof for a violation', async () => {
     expect((await schism('check', valid)).exitCode).toBe(0)
     const { exitCode, stdout } = await schism('check', stale, '--json')
     expect(exitCode).toBe(1)
@@ -217,7 +217,7 @@ describe('check', () => {
     expect(anomaly.ops.length).toBeGreaterThanOrEqual(2)
   })
 
-  test('many files are one document, and the worst of them is the exit code', async () => {
+  test('prints one document for several files, and exits with the worst code', async () => {
     const { exitCode, stdout } = await schism(
       'check',
       valid,
@@ -230,7 +230,7 @@ describe('check', () => {
     expect(exitCode).toBe(1)
   })
 
-  test('a budget that is too small is unknown, with the reason', async () => {
+  test('reports a violation or unknown for a hard invalid history with a small budget', async () => {
     const hard = Array.from({ length: 400 }, (_, process) => write(process, 'invoke', process % 3))
     const reads = Array.from({ length: 400 }, (_, at) => [
       read(1000 + at, 'invoke', null),
@@ -262,7 +262,7 @@ describe('without an engine', () => {
     expect(exitCode).toBe(0)
   })
 
-  test('doctor reports it: 253', async () => {
+  test('doctor exits with 253', async () => {
     expect((await schism('doctor')).exitCode).toBe(253)
   })
 })

@@ -33,12 +33,12 @@ export const optionGroups = {
 /** An option of a command is declared like one of a plug-in, with a few additions. */
 export type CommandOption = OptionDeclaration & {
   readonly alias?: string
-  /** Absent: `own`. */
+  /** Default: `own`. */
   readonly group?: keyof typeof optionGroups
-  /** It may be given several times. `words` also takes all words that follow it. */
+  /** The option may be given several times. With `words`, it also consumes the arguments that follow it. */
   readonly repeats?: 'option' | 'words'
   readonly isRequired?: true
-  /** It may come without a value, which gives an empty text. */
+  /** The option may be given without a value, which yields an empty string. */
   readonly mayBeBare?: true
 }
 export type CommandOptions = Readonly<Record<string, CommandOption>>
@@ -94,7 +94,7 @@ export interface CommandDefinition<
   run(args: Arguments<P & O>, signal: AbortSignal): Promise<readonly Conclusion[]>
 }
 
-/** Checks a command against its own options, and returns it under the general type. */
+/** Type-checks a command against its own options, and widens it to the general type. */
 export const defineCommand = <const P extends CommandOptions, const O extends CommandOptions>(
   command: CommandDefinition<P, O>,
 ): CommandDefinition => command as unknown as CommandDefinition
@@ -212,7 +212,7 @@ const parseOnce = (
 export const splitLists = (texts: readonly string[]): readonly string[] =>
   texts.flatMap((text) => text.split(',').filter((part) => part !== ''))
 
-/** Prints what `--json` asks for. */
+/** Prints the versioned document for `--json`. */
 export const printJson = (document: object): void =>
   console.log(JSON.stringify({ version: 1, ...document }, null, 2))
 

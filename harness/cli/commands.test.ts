@@ -1,5 +1,5 @@
 /**
- * The real commands as users and programs call them: what each prints with `--json` is held against its schema,
+ * The real commands as users and programs call them: what each prints with `--json` is validated against its schema,
  * and the examples of every `--help` are run, or at least parsed where that would take containers or minutes.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -25,7 +25,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 const options = {
   reject: false,
   cwd: folder,
-  // Nobody answers here: nothing of these tests may reach an engine.
+  // This socket does not exist, so that these tests never reach a container engine.
   env: { DOCKER_HOST: 'unix:///nowhere/docker.sock', NO_COLOR: '1', HOME: folder },
 } as const
 const schism = commandIn(options)
@@ -57,10 +57,10 @@ beforeAll(async () => {
   )
 })
 
-describe('--json prints a document of the schema', () => {
+describe('--json prints a document that matches its schema', () => {
   const fits = (command: string, text: string): void => {
     const document = JSON.parse(text)
-    // A field that the schema does not know would be gone.
+    // Parsing drops unknown fields, so equality shows that there are none.
     expect(documents[command]!.parse(document)).toEqual(document)
   }
   test.each([
@@ -85,7 +85,7 @@ describe('--json prints a document of the schema', () => {
     fits(command, stdout)
   })
 
-  test('of a hunt that found something', async () => {
+  test('for a hunt that finds a violation', async () => {
     const args = ['--bug', 'RA3', '--shrink', '1s', '--jobs', '1', '--keep', 'findings']
     const { exitCode, stdout } = await schism('hunt', 'raft', ...args, '--json')
     fits('hunt', stdout)
@@ -95,14 +95,14 @@ describe('--json prints a document of the schema', () => {
     ])
   })
 
-  test('ci and merge', async () => {
+  test('for ci and merge', async () => {
     const quick = { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 2 }
     writeFileSync(join(folder, 'one.json'), JSON.stringify({ runs: [quick] }))
     fits('ci', (await schism('ci', 'one.json', '--output', 'shard', '--json')).stdout)
     fits('merge', (await schism('merge', 'shard', '--output', 'all', '--json')).stdout)
   })
 
-  test('serve, when it answers; Ctrl-C ends it at once and leaves nothing', async () => {
+  test('for serve, which also reports a port in use and exits with 0 at Ctrl-C', async () => {
     const serving = execa('node', [bin, 'serve', '--port', '0', '--json'], options)
     const line = await new Promise<string>((done) => {
       serving.stdout.once('data', (data: Buffer) => done(String(data)))
@@ -119,13 +119,13 @@ describe('--json prints a document of the schema', () => {
     expect((await serving).exitCode).toBe(0)
   })
 
-  test('every command has one', () => {
+  test('and every command except node has a schema', () => {
     // The output of a node is its messages.
     expect([...Object.keys(documents), 'node'].toSorted()).toEqual(Object.keys(commands).toSorted())
   })
 })
 
-/** Run for real: they end by themselves within a second. The others’ are run elsewhere, by what tests them. */
+/** The examples of these commands finish within a second, so they are executed. Other tests cover the remaining commands. */
 const cheap = ['check', 'convert', 'runs', 'show', 'diff']
 
 describe('the examples of --help', () => {
@@ -172,7 +172,7 @@ describe('the examples of --help', () => {
     const gate = examples.filter((example) => example.includes('gate'))
     for (const example of [...gate, third, ...others]) {
       const { exitCode, stderr } = await schism(...splitWords(example))
-      // A second of a simulation may be too little to mean anything.
+      // One simulated second may have too few operations for a verdict.
       expect([0, 2], stderr).toContain(exitCode)
     }
     const [[merge]] = (await commands.merge!()).examples as [[string, string]]
@@ -195,7 +195,7 @@ describe('the examples of --help', () => {
 })
 
 describe('output besides results', () => {
-  test('colours: by terminal, NO_COLOR, FORCE_COLOR, --color and --no-color, the last word last', async () => {
+  test('FORCE_COLOR overrides NO_COLOR, and --no-color overrides FORCE_COLOR', async () => {
     const coloured = async (env: Record<string, string>, ...args: readonly string[]) => {
       const given = { ...options, env: { ...options.env, NO_COLOR: '', ...env } }
       const { stdout } = await execa('node', [bin, 'show', 'latest', '--quiet', ...args], given)
@@ -217,7 +217,7 @@ describe('output besides results', () => {
     [['--no-color'], { FORCE_COLOR: '3' }, '0'],
     [['--no-color', '--color'], { NO_COLOR: '1' }, '1'],
     [['--', '--color'], {}, undefined],
-  ])('%j under %j is FORCE_COLOR %j', (args, env, force) => {
+  ])('%j with env %j sets FORCE_COLOR to %j', (args, env, force) => {
     expect(colours(args, env)).toBe(force)
   })
 

@@ -38,7 +38,7 @@ describe('completion of the last word', () => {
     expect(await offered(line)).toEqual(words)
   })
 
-  test('commands and options are offered when nothing has begun', async () => {
+  test('commands and options are offered before any letter is typed', async () => {
     expect(await offered('schism ')).toEqual(expect.arrayContaining(['test', 'show', 'runs']))
     expect(await offered('schism clean --')).toEqual(expect.arrayContaining(['--all', '--json']))
   })

@@ -1,7 +1,7 @@
 /**
- * The exit codes of docs/running.md: every command that executes runs, on this machine and through a queue, with every
- * way in which a run can go. The tested system is a user's file in the simulation. With SCHISM_PROGRAMS=true, as in
- * `npm run nightly`, it is a real program, which takes a quarter of an hour.
+ * Tests the exit codes of docs/running.md: every command that executes runs, locally and through a queue, in every scenario.
+ * The tested system is a user's file in the simulation. With SCHISM_PROGRAMS=true, as in `npm run nightly`, it is a real
+ * program, which takes a quarter of an hour.
  */
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +12,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { commandIn } from '../testing/command.ts'
 import { queueEnv, startQueue, startSchism } from '../testing/queue.ts'
 
-/** How a run goes. harness/testing/lin-kv-node.mjs describes the modes. */
+/** A scenario for a run. harness/testing/lin-kv-node.mjs describes the modes. */
 interface Way {
   readonly mode: string
   readonly parameters?: Readonly<Record<string, string>>
@@ -20,7 +20,7 @@ interface Way {
   readonly isInterrupted?: true
   /** The exit code of all commands but `bisect`. */
   readonly code: number
-  /** The exit code of `bisect` if the newest commit goes this way. Only the finding's own anomaly makes a commit bad. */
+  /** The exit code of `bisect` if the newest commit has this scenario. Only the finding's own anomaly makes a commit bad. */
   readonly bisect: number
 }
 
@@ -104,7 +104,7 @@ const execute = async ({ isInterrupted }: Way, args: readonly string[]) => {
 
 const recorded = new Map<Way, string>()
 
-/** @returns the folder of a run that went this way */
+/** @returns the folder of a run with this scenario */
 const record = async (way: Way): Promise<string> => {
   if (!recorded.has(way)) {
     const store = `recorded-${count++}`
@@ -114,7 +114,7 @@ const record = async (way: Way): Promise<string> => {
   return recorded.get(way)!
 }
 
-/** Its mode is that of the commit. */
+/** The run to bisect. It reads its mode from the checked-out commit. */
 const finding: Way = { ...ways.violation!, mode: '@mode' }
 
 /** A search shows progress only when runs end, so one that is to be interrupted gets many short ones. */
@@ -167,7 +167,7 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 }, 180_000)
 
-/** With SCHISM_HALF_TABLE=true, as in `.ci/run`, each command meets each way once: locally or through a queue, in turns. */
+/** With SCHISM_HALF_TABLE=true, as in `.ci/run`, each command runs each scenario once, alternating local and queue. */
 const listWays = (where: string, command: string) => {
   const shift = Object.keys(commands).indexOf(command) + Number(where === 'locally')
   const isHalf = process.env.SCHISM_HALF_TABLE === 'true'

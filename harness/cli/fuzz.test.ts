@@ -84,7 +84,7 @@ const planTest: Command['run'] = async (args) => {
   return []
 }
 
-test('command lines', async () => {
+test('mutated command lines are accepted or refused, without a crash or a hang', async () => {
   const more = ['--', '-', '--x.y', '--no-seed', '--seed.a=1', '--__proto__', '-o', '=', '1e9h']
   const inputs = fc.oneof(...commandLines.map((argv) => mutatedArgv(argv, more)))
   await fuzz(200, inputs, async (argv) => {
@@ -98,7 +98,7 @@ test('command lines', async () => {
 })
 
 // yargs is slow, so most values skip it.
-test('values of options', async () => {
+test('mutated option values are accepted or refused, without a crash or a hang', async () => {
   const system = await resolveSystem('etcd', { catalog, folder })
   const samples = {
     timeLimitS: '1m30s',
@@ -135,7 +135,7 @@ const schedule = {
 }
 const oddInPlans = ['n9', 'leader', 'commands', 'vm', 'set', '(', './a.ts', 99_999, 86_400]
 
-test('plans and findings', async () => {
+test('mutated plans and findings are accepted or refused, without a crash or a hang', async () => {
   const system = await resolveSystem('raft', { catalog, folder })
   const plan = { ...JSON.parse(readSample('plan.json')), workload: 'register', timeLimitS: 5 }
   const samples = [schedule, { ...plan, schedule }]
@@ -147,7 +147,7 @@ test('plans and findings', async () => {
   })
 })
 
-test('records of runs', async () => {
+test('mutated run records are accepted or refused, without a crash or a hang', async () => {
   const run = { ...readRun(finding), workload: 'register', options: {}, timeLimitS: 5, schedule }
   await fuzz(1500, mutatedData(run, oddInPlans), (text) => {
     write('run.json', text)
@@ -156,7 +156,7 @@ test('records of runs', async () => {
   })
 })
 
-test('configurations', async () => {
+test('mutated configurations are accepted or refused, without a crash or a hang', async () => {
   mkdirSync(join(folder, 'findings'))
   const hosts = { hosts: ['n1=a:1'], client: 'redis', promise: 'linearizable' }
   const config = {
@@ -175,7 +175,7 @@ test('configurations', async () => {
   })
 })
 
-test('compose files', async () => {
+test('mutated compose files are accepted or refused, without a crash or a hang', async () => {
   write('more.env', 'B="2 $A"\n')
   const project = {
     services: {
@@ -202,7 +202,7 @@ test('compose files', async () => {
   })
 })
 
-test('histories', async () => {
+test('mutated histories are accepted or refused, without a crash or a hang', async () => {
   const lines = readSample('history.jsonl').trimEnd().split('\n').slice(0, 12)
   const events = lines.map((line) => JSON.parse(line))
   const { history } = readHistoryFrom(lines.join('\n'), 'sample')

@@ -10,7 +10,7 @@ export const historyArgument = {
   summary: 'history file, - for standard input, or a run: its ID, latest, its folder, or a finding',
 } as const
 
-/** The path of a file or a folder. What looks like a path stays as it is, and reading it reports what is wrong. */
+/** Resolves the argument to a file or a folder. A path that does not exist is returned unchanged, and fails when it is read. */
 export const findHistory = async (
   args: Values<typeof storeOption>,
   text: string,

@@ -1,4 +1,4 @@
-/** What `schism hunt` and `schism campaign` share: the options that describe their runs. */
+/** Options shared by `schism hunt` and `schism campaign`. */
 import { parameterNames } from '../../results/run-parameters.ts'
 import type { HuntRequest } from '../library/commands/open-hunt.ts'
 import type { Arguments } from './command.ts'

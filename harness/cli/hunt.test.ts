@@ -1,4 +1,4 @@
-/** The real command: a hunt, what it keeps, and the finding played again, also where it cannot be. */
+/** `schism hunt` end to end: the files that it saves, replays of its finding, and invalid input. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -45,7 +45,7 @@ describe('a hunt', () => {
     expect(after.episodes).toBeLessThanOrEqual(3)
   })
 
-  test('keeps a finding, and the run with its page in the store', () => {
+  test('saves a finding, and stores the run with its HTML report', () => {
     const names = ['history.jsonl', 'hunt.json', 'plan.json', 'run.json', 'verdict.json']
     expect(readdirSync(finding).toSorted()).toEqual(names)
     const run = document.folder as string
@@ -113,7 +113,7 @@ describe('a finding', () => {
     expect(repeated.interval[0]).toBeLessThan(repeated.violations / 3)
   })
 
-  test('of another version reports the differences, and runs', async () => {
+  test('from another schism version still runs, with a warning for each difference', async () => {
     const options = { bug: 'RA3', colour: 'blue' }
     const { exitCode, stderr } = await replay(
       ...['--plan', changed('old', { schism: '0.0.1', options })],
@@ -148,7 +148,7 @@ describe('invalid input: one line', () => {
     [['test', 'etcd', '--cluster', 'sim'], /cannot simulate etcd, only the reference systems/],
   ])('%j', (args, says) => line(args, 254, says))
 
-  test('a finding of another system, or one that is damaged', async () => {
+  test('a damaged finding, or one for another system, is refused', async () => {
     await line(
       ['test', 'chain', '--plan', planFile],
       254,

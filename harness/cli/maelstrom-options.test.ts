@@ -3,7 +3,7 @@ import { replaceMaelstromOptions } from './maelstrom-options.ts'
 
 const replace = (command: string): string => replaceMaelstromOptions(command.split(' ')).join(' ')
 
-test("a test with --bin has Maelstrom's defaults, and one with --program or a hunt has not", () => {
+test("a test with --bin gets Maelstrom's defaults, but a test with --program or a hunt does not", () => {
   expect(replace('test --bin x')).toBe(
     'test --program=x --workload=lin-kv --concurrency=5 --node-names=n1,n2,n3,n4,n5 --rate=5 --time-limit=60 --operation-timeout=1',
   )

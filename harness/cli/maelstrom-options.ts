@@ -1,6 +1,6 @@
 /**
- * Lets a command of Maelstrom run unchanged: replaces its options by those of schism. A test with `--bin` also gets Maelstrom's
- * defaults (jepsen-io/maelstrom, src/maelstrom/core.clj).
+ * Translates Maelstrom's options to schism's, so that a Maelstrom command line runs unchanged. A test with `--bin` also gets
+ * Maelstrom's defaults (jepsen-io/maelstrom, src/maelstrom/core.clj).
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { isolationLevels, levelNamed, weakerThan } from '../../checkers/shared/isolation-lattice.ts'
@@ -15,7 +15,10 @@ const option = (name: string) => (value: string) => [`--option=${name}=${value}`
 const renamed = (name: string) => (value: string) => [`--${name}=${value}`]
 const ignored: Replacement = () => []
 
-/** The strongest promise that the models include. Those that it does not cover are checked in addition. */
+/**
+ * Picks the strongest promise that one of the models implies. Models that the promise does not cover are checked in
+ * addition.
+ */
 const replaceModels: Replacement = (value) => {
   const levels = value.split(/\s*,\s*/).map((name) => {
     const level = levelNamed(name)
@@ -53,7 +56,10 @@ export const maelstromOptions = Object.keys(replacements)
 
 const TRANSACTIONS = ['txn-list-append', 'txn-rw-register']
 
-/** Scripts share one set of options, so Maelstrom ignores these in the other workloads. */
+/**
+ * The workloads that use each option. Maelstrom ignores it in the others, and scripts pass the same options to all
+ * workloads.
+ */
 const usedBy: Readonly<Record<string, readonly string[]>> = {
   topology: ['broadcast'],
   'consistency-models': TRANSACTIONS,
@@ -132,7 +138,7 @@ const findNodes = ({ given }: Words): { count: string | undefined; names: readon
 const hasOption = ({ others }: Words, ...names: readonly string[]): boolean =>
   others.some((word) => names.includes(word.split('=')[0]!))
 
-/** Maelstrom's defaults for what the command leaves open, where schism has others. */
+/** Maelstrom's defaults for the options that were not given, where they differ from schism's. */
 const listDefaults = (words: Words, workload: string): readonly string[] => {
   const { given, others } = words
   const latencyMs = Number(given.get('latency')?.at(-1)) || 0
@@ -158,7 +164,7 @@ const addArguments = (program: string, words: readonly string[]): string =>
     ? program
     : [existsSync(program) ? quote(program) : program, ...words.map(quote)].join(' ')
 
-/** Leaves a command without a program as it is. @throws UsageError */
+/** Translates a command line; one without `--bin` or `--program` is returned unchanged. @throws UsageError */
 export const replaceMaelstromOptions = (argv: readonly string[]): readonly string[] => {
   const plain = argv.flatMap((word, at) =>
     argv.lastIndexOf('--', at) >= 0
@@ -168,7 +174,7 @@ export const replaceMaelstromOptions = (argv: readonly string[]): readonly strin
   if (!plain.includes('--bin') && !plain.includes('--program')) return argv
   const words = splitWords(plain)
   const { given, others, programArguments } = words
-  // A plan may bring its own parameters, and a hunt draws them.
+  // No defaults with a plan, which may have its own parameters, or in a hunt, which chooses them at random.
   const hasDefaults = given.has('bin') && others[0] === 'test' && !hasOption(words, '--plan')
   const isNewRun = ['test', 'hunt', 'campaign'].includes(others[0] ?? '')
   const workload =
@@ -177,7 +183,7 @@ export const replaceMaelstromOptions = (argv: readonly string[]): readonly strin
   const names = hasDefaults && count === undefined && listed.length === 0 ? USUAL_NAMES : listed
   const nodes = Number(count ?? (names.length || USUAL_NAMES.length))
   const concurrency = (given.get('concurrency')?.at(-1) ?? (hasDefaults ? '1n' : undefined))
-    // A wrong number of nodes has an error of its own.
+    // An invalid node count is reported elsewhere.
     ?.replace(/^(\d+)n$/, (_, times) => String(Number(times) * (nodes >= 1 ? nodes : 1)))
   const programs = [...(given.get('bin') ?? []), ...(given.get('program') ?? [])]
   const translated = [...given].flatMap(([name, values]) => {

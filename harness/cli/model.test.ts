@@ -1,4 +1,4 @@
-/** The commands form one model: an option means the same in each of them, and each of them accepts every kind of run. */
+/** The commands are consistent: an option means the same in each of them, and each of them accepts every kind of run. */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -32,7 +32,7 @@ test('an option has one description in all commands, or is listed with its meani
   expect(differing.toSorted()).toEqual(Object.keys(described).toSorted())
 })
 
-describe('RUN', () => {
+describe('the run that a command names', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'schism-model-'))
   const schism = commandIn({ cwd })
   const names = { id: '', folder: '', file: '', report: '', latest: 'latest', finding: 'finding' }
@@ -70,7 +70,7 @@ describe('RUN', () => {
     expect((await schism(...args)).exitCode).toBe(254)
   })
 
-  test('of a simulation is minimized, and the finding replays', async () => {
+  test('can be minimized if it is a simulation, and the finding replays', async () => {
     const run = 'test raft --cluster sim --bug RA4 -w register --time-limit 3 --seed 1 --runs 4'
     const { folder } = JSON.parse((await schism(...run.split(' '), '--json')).stdout)
     const shrunk = await schism('shrink', folder, '--shrink', '5s', '--keep', 'kept', '--json')
@@ -81,7 +81,7 @@ describe('RUN', () => {
     expect(replayed.stdout).toMatch(/1 of 1 replays gave the recorded history/)
   })
 
-  test('of a program is minimized, and the finding names the program', async () => {
+  test('can be minimized if it tests a program, and the finding names the program', async () => {
     cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), join(cwd, 'node.mjs'))
     const program = ['--program', 'node node.mjs lose-writes', '-w', 'lin-kv', '--nodes', '1']
     await schism('test', ...program, '--rate', '100', '--time-limit', '2')

@@ -26,7 +26,7 @@ export interface Parsing {
 export const createParser = (argv: readonly string[], { known, signal, done }: Parsing): Argv => {
   const cli = yargs(argv.map((word) => (word === '-' ? DASH : word)))
     .scriptName('schism')
-    // So that yargs knows before the command's name that these take no value.
+    // Declared globally, so that yargs does not take the command's name as the value of one of these flags.
     .boolean(Object.keys(commonOptions))
     .demandCommand(1, 'expected a command')
     .strict()
@@ -34,21 +34,21 @@ export const createParser = (argv: readonly string[], { known, signal, done }: P
     .wrap(100)
     .exitProcess(false)
     .fail((message: string | null, error) => {
-      // Errors of the command itself have no message of the parser.
+      // `message` is null if the command threw the error, and not the parser.
       throw message === null ? error : new UsageError(explainParseError(message, argv, known))
     })
   // Every value is read as text, so yargs' types would mislead. Its type definitions lack this method.
   ;(cli as unknown as { usageConfiguration(settings: object): void }).usageConfiguration({
     'hide-types': true,
   })
-  // Commands have an option of this name: the version of the tested system.
+  // After a command, `--version` means the version of the tested system.
   if (argv[0] === '--version') cli.version(version)
   else cli.version(false)
   for (const command of known) cli.command(toYargsModule(command, signal, done))
   return cli
 }
 
-/** A run is judged by a promise, and a history by a consistency level. */
+/** Easily confused: runs take `--promise`, and `schism check` takes `--consistency`. */
 const RELATED_OPTIONS = new Map([
   ['promise', 'consistency'],
   ['consistency', 'promise'],

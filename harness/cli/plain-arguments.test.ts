@@ -1,4 +1,4 @@
-/** The reader of plain command lines must agree with yargs on every line that it takes. */
+/** The reader of plain command lines must agree with yargs on every command line that it accepts. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Command, listOptions } from './command.ts'

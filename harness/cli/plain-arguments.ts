@@ -13,7 +13,7 @@ import {
 
 type Given = Readonly<Record<string, readonly (string | boolean)[] | undefined>>
 
-/** Words that yargs treats in its own way: it removes quotes, gives `true` to a flag, and splits `-ab`. */
+/** Arguments that yargs treats specially: it strips quotes, takes `true` as the value of a flag, and splits `-ab`. */
 const UNUSUAL = /^(|--|true|false|help)$|^-[^-].|^-\d|^-.*=($|["'-])|^["']/s
 
 /** Undefined if yargs must read the command line. @throws UsageError for an invalid value, as with yargs */
@@ -48,7 +48,7 @@ const readWords = (
     const read = parseArgs({ args, options: Object.fromEntries(declared), allowPositionals: true })
     return { values: read.values as Given, positionals: read.positionals }
   } catch {
-    // yargs finds the same mistake, and words the message.
+    // yargs will find the same mistake and produce the error message.
     return undefined
   }
 }

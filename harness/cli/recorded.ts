@@ -1,4 +1,4 @@
-/** What the commands that execute a stored run again have in common. */
+/** Options and loading code for the commands that execute a stored run again: `replay`, `shrink` and `bisect`. */
 
 import { quote } from '../../results/command-line.ts'
 import { defined } from '../../results/defined.ts'
@@ -18,7 +18,7 @@ import { parseSystem, systemOptions } from './system-options.ts'
 
 export const recordedArgument = { run: runArgument }
 
-/** A received run executes only the code that the user names again. */
+/** A run from someone else is untrusted, so it executes only code that the user names again with these options. */
 const ownSystemOptions = {
   system: {
     type: 'text',
@@ -60,7 +60,7 @@ export const openRecorded = async (
   const load = (cluster: Changes['cluster']) =>
     loadRecorded(found, { ...changes, cluster, options: plugInOptionsOf(args) }, named)
   let recorded = await load(changes.cluster)
-  // The workers of a queue may have what this host lacks.
+  // A queue worker may be able to run the virtual machine even if this host cannot.
   const isChosen = changes.cluster !== undefined || args.queue !== undefined
   const obstacle = recorded.run.cluster === 'vm' && !isChosen ? findMachineObstacle() : undefined
   if (obstacle !== undefined) {

@@ -1,4 +1,4 @@
-/** What `schism replay` can do only in the deterministic machine: stop a run for a look inside, and branch from it. */
+/** Modes of `schism replay` that need the deterministic virtual machine: pausing a run to inspect it, and branching from it. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { BRANCHES, type BranchesRecord, describeBranches } from '../../results/machine.ts'
@@ -94,7 +94,7 @@ interface Visit extends Replay {
 
 /**
  * @param known a folder with the history of this run
- * @returns undefined if that is the recorded history, and the machine's inputs have changed since
+ * @returns undefined if `known` is the recorded run and is out of date, because the machine's inputs have changed
  */
 const stopRun = async (visit: Visit, known: string): Promise<Conclusion | undefined> => {
   const { recorded, executor, stop, command, gdbPort, progress, signal } = visit

@@ -1,4 +1,4 @@
-/** A finding of the simulation, played again in containers: the same plan on the same programs, in real time. */
+/** Replays a finding from the simulation in containers: the same plan on the same programs, in real time. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

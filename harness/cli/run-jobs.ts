@@ -1,4 +1,4 @@
-/** What `schism test` and `schism replay` share: they print the report of the worst of their runs. */
+/** Shared by `schism test` and `schism replay`: executes a batch of runs and prints the report of the worst one. */
 import type { RunRecord } from '../../results/run.ts'
 import { recordCase } from '../ci/case-record.ts'
 import { JUnitFile } from '../ci/junit-file.ts'

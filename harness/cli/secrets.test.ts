@@ -1,4 +1,4 @@
-/** A marked secret, given in each way to systems that repeat it, is in no file and no output. */
+/** Passes a canary secret, in every supported way, to systems that print it. It must not appear in any file or output. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -57,7 +57,7 @@ const run = async (env: Record<string, string>, ...args: readonly string[]) => {
 
 const program = `node node.mjs correct postgres://app:${SECRET}@db`
 
-test('a run stores the name of a variable, and is repeated only where that is set', async () => {
+test('a run stores the name of a variable, and can be replayed only where it is set', async () => {
   const env = { DB_PASSWORD: SECRET }
   const words = '-w lin-kv --nodes 1 --time-limit 1 --junit results/junit.xml'.split(' ')
   const first = await run(env, 'test', '--program', program, ...words)
@@ -157,7 +157,7 @@ test.each([
   'test postgres://app:marked-3@db',
   'test raft --cluster sim --queue rediz://marked-4@db',
   `check ${ESCAPE}.jsonl`,
-])('the refusal of %j repeats no password and no escape', async (line) => {
+])('the error for %j contains no password and no escape', async (line) => {
   const { exitCode, output } = await run({}, ...line.split(' '))
   expect(exitCode).toBe(254)
   expect(output).not.toContain('marked-')

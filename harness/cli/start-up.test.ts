@@ -1,4 +1,7 @@
-/** What commands load. Start-up time follows from it, and unlike time it is the same on every machine. */
+/**
+ * Checks which modules each command loads. They determine start-up time, and unlike timings they are the same on every
+ * machine.
+ */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -63,7 +66,7 @@ test('a simulation with your own workload loads no drivers, and no module a seco
   expect(own.length).toBeLessThan(300)
 })
 
-test('the package exports the modules that run', () => {
+test('the package exports only packed modules', () => {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const others = Object.values<string | { default: string }>(exports)
     .map((entry) => (typeof entry === 'string' ? entry : entry.default))

@@ -1,4 +1,4 @@
-/** The real command with systems that somebody brings along and that cannot be used: 254, and one line that names the place. */
+/** An unusable user-defined system gives exit code 254 and a one-line error that says where the problem is. */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -69,7 +69,7 @@ describe('options that do not fit together', () => {
     })
   })
 
-  test('services are separated by commas, or given again', async () => {
+  test('--service takes a comma-separated list, and may be repeated', async () => {
     writeFileSync(join(folder, 'two.yml'), 'services:\n  a: {image: a}\n  b: {image: a}\n')
     const start = 'test --compose two.yml --client redis --service'.split(' ')
     for (const services of [['a,b,c*'], ['a', '--service', 'c*']])
@@ -77,7 +77,7 @@ describe('options that do not fit together', () => {
   })
 })
 
-test('a valid compose file only lacks an engine, and lists its ignored settings', async () => {
+test('a valid compose file fails only for lack of an engine, and its ignored settings are listed', async () => {
   writeFileSync(
     join(folder, 'extra.yml'),
     'services:\n  redis: {image: redis, ports: ["6379"], restart: always}\n',

@@ -100,7 +100,7 @@ export const systemOptions = {
 type SystemOption = keyof typeof systemOptions
 export type SystemArguments = Arguments<typeof systemArgument & typeof systemOptions>
 
-/** The options that go with each way to give a system. */
+/** The options that are allowed with `--compose`, `--program` and `--hosts`. */
 const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>>> = {
   compose: [
     'env-file',
@@ -118,7 +118,7 @@ const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>
   hosts: ['client', 'name', 'ask-leader', 'fault-command', 'heal-command', 'evidence-command'],
 }
 
-/** What a test or a hunt is to run. @throws UsageError */
+/** Parses the system, parameters and options of a test or a hunt. @throws UsageError */
 export const parseSystemRequest = (
   args: SystemArguments & Arguments<typeof plugInOptions & typeof planOption>,
 ): SystemRequest => ({

@@ -7,7 +7,7 @@ import { repetitionOptions, runAndReport } from './run-jobs.ts'
 import { planOption, plugInOptions, storeOf, storeOption } from './shared-options.ts'
 import { parseSystemRequest, systemArgument, systemOptions } from './system-options.ts'
 
-/** These are no parameters of a run: `run.json` does not have them. */
+/** These are not run parameters, so `run.json` does not store them. */
 const stopOptions = {
   'stop-on-violation': {
     type: 'flag',

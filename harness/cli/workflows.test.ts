@@ -1,6 +1,6 @@
 /**
- * What docs/ci.md tells people to copy: its workflows parse and use what there is, its configuration is one, and the
- * action's script runs the command with what it was given.
+ * Tests the examples in docs/ci.md: the workflows parse and use only existing inputs and options, the configuration is
+ * valid, and the action's script passes its inputs to the command.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,7 +11,7 @@ import { parse, parseAllDocuments } from 'yaml'
 import { loadConfig } from '../ci/file.ts'
 import { ciCommand } from './ci.ts'
 
-/** Each plays whole matrices, on a machine that may be busy. */
+/** These tests run whole matrices, on a machine that may be busy. */
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })
 
 const root = join(import.meta.dirname, '..', '..')
@@ -78,7 +78,7 @@ describe('workflows of GitHub', () => {
 describe('the action', () => {
   const step = action.runs.steps.find(({ id }) => id === 'run')!
 
-  /** Its script, with the environment that its inputs make. */
+  /** Runs the action's script with the environment that these inputs produce. */
   const run = async (inputs: Readonly<Record<string, string>>) => {
     const env = Object.entries(step.env!).map(([name, text]) => {
       const value = text
@@ -103,7 +103,7 @@ describe('the action', () => {
     expect(action.runs.using).toBe('composite')
     const text = JSON.stringify(action.runs)
     for (const name of Object.keys(action.inputs)) expect(text).toContain(`inputs.${name}`)
-    // An input within a script would be code of whoever chooses it.
+    // Interpolating an input into a script would allow script injection.
     for (const one of action.runs.steps) expect(one.run ?? '').not.toContain('${{')
     const options = [...step.run!.matchAll(/--(\w+)/g)].map(([, name]) => name!)
     for (const name of options) expect(Object.keys(ciCommand.options!)).toContain(name)

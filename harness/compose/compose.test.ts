@@ -1,4 +1,4 @@
-/** Compose files as people write them: what becomes of each part, and where what is wrong stands. */
+/** Tests how realistic compose files are translated, and that errors give their position. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ const compose = (text: string, environment: Readonly<Record<string, string>> = {
   return new ComposeFile([path], { shell: environment })
 }
 
-/** How the container of a service starts, in a test of all services. */
+/** The container spec of a service when all services take part in the test. */
 const start = (file: ComposeFile, service: string) =>
   specOf(file, { service, node: service, participants: file.names }, (name) => [name])
 
@@ -66,7 +66,7 @@ services:
 describe('a compose file', () => {
   const file = compose(cluster)
 
-  test('has its project name, and services in their order', () => {
+  test('has a normalized project name and keeps its services in order', () => {
     expect(file.name).toBe('my-cluster')
     expect(file.names).toEqual(['seed', 'node1', 'node2', 'web'])
   })
@@ -76,7 +76,7 @@ describe('a compose file', () => {
     expect(file.variablesOf('node1')).toEqual({ SIZE: '3', VERBOSE: 'true', ID: '1' })
   })
 
-  test('takes variables from around it before their defaults, and remembers them', () => {
+  test('prefers environment variables to defaults, and records the ones it used', () => {
     const other = compose(cluster, { TAG: '9', UNUSED: '1' })
     expect(imageOf(other, 'node1')).toEqual({ reference: 'registry.example/node:9' })
     expect(other.variables).toEqual({ TAG: '9' })
@@ -92,7 +92,7 @@ describe('a compose file', () => {
     })
   })
 
-  test('says how a container starts: behind its image, or with an entry point of its own', () => {
+  test('uses the image’s entry point unless the service sets its own', () => {
     expect(start(file, 'node1')).toMatchObject({
       argv: ['serve', '--id', '1'],
       settings: {
@@ -109,7 +109,7 @@ describe('a compose file', () => {
     })
   })
 
-  test('gives each node a data folder of its own, and shares what several services mount', () => {
+  test('gives each node its own data folder, and shares volumes that several services mount', () => {
     const spec = specOf(
       file,
       { service: 'node1', node: 'n', participants: ['node1', 'web'] },
@@ -124,7 +124,7 @@ describe('a compose file', () => {
     expect(start(file, 'node1').dataFolder).toBe('/scratch')
   })
 
-  test('names ports, published or not, those inside the container, of TCP', () => {
+  test('lists the container’s TCP ports, published or not', () => {
     expect(portsOf(file, 'seed')).toEqual([7000, 9000, 9001])
     expect(portsOf(file, 'node1')).toEqual([7000])
     expect(portsOf(file, 'web')).toEqual([])
@@ -141,7 +141,7 @@ describe('a compose file', () => {
     expect(healthOf(one.service('a'))).toEqual(argv)
   })
 
-  test('starts what is matched, and what that needs', () => {
+  test('selects the matching services and their dependencies', () => {
     const found = selectServices(file, { services: ['node*'], helpers: [] })
     expect(found).toEqual({
       tested: ['node1', 'node2'],
@@ -153,7 +153,7 @@ describe('a compose file', () => {
     expect(membersOf(file, 'node1', found).map(({ name }) => name)).toEqual(['node1'])
   })
 
-  test('binds are seen as they are, or copied where they may be written', () => {
+  test('mounts read-only binds and copies writable ones', () => {
     writeFileSync(join(folder, 'node.conf'), 'a = 1')
     mkdirSync(join(folder, 'content'))
     const one = compose(
@@ -176,7 +176,7 @@ describe('a compose file', () => {
     })
   })
 
-  test('gives configs and secrets as files', () => {
+  test('provides configs and secrets as files', () => {
     const one = compose(`
 services: {a: {image: a, configs: [c, {source: c, target: /etc/c, mode: 0400, uid: "100"}], secrets: [s]}}
 configs: {c: {content: hello}}
@@ -207,7 +207,7 @@ secrets: {s: {file: ./secret.txt}}
   })
 })
 
-test('numbers, sizes and addresses mean what they mean to docker compose', () => {
+test('numbers, sizes and addresses are parsed as in docker compose', () => {
   const file = compose(`
 services:
   one:
@@ -242,7 +242,7 @@ test('differences from the volumes in the file are reported', () => {
   ])
 })
 
-describe('what is wrong is said with its place', () => {
+describe('an invalid compose file is rejected with a precise message', () => {
   test.each([
     ['services:\n  a:\n    image: [\n', /^file:4:1: .*flow sequence/i],
     ['services:\n  a: {image: x}\n  a: {image: y}\n', /^file:3:3: Map keys must be unique/],
@@ -276,14 +276,14 @@ describe('what is wrong is said with its place', () => {
     expect(refusal(() => selectServices(file, { services: ['a'], helpers: [] }))).toMatch(message)
   })
 
-  test('a glob that matches nothing names what there is', () => {
+  test('a glob that matches nothing suggests a similar service', () => {
     const file = compose('services: {redis: {image: a}, web: {image: b}}')
     expect(refusal(() => selectServices(file, { services: ['rediz'], helpers: [] }))).toMatch(
       /^file: no service matches "rediz"; did you mean "redis"\?/,
     )
   })
 
-  test('services that wait for each other', () => {
+  test('a dependency cycle is reported with its path', () => {
     const file = compose(
       'services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}',
     )
@@ -292,7 +292,7 @@ describe('what is wrong is said with its place', () => {
     )
   })
 
-  test('a service with neither image nor build, or a folder that is not there', () => {
+  test('a service needs an image, or a build folder with a Dockerfile', () => {
     const file = compose('services:\n  a: {command: x}\n  b: {build: ./none}\n')
     expect(refusal(() => imageOf(file, 'a'))).toMatch(
       /^file:2:3: services\.a: expected image or build/,
@@ -302,7 +302,7 @@ describe('what is wrong is said with its place', () => {
     )
   })
 
-  test('an alias bomb', () => {
+  test('an alias bomb is rejected', () => {
     const level = (n: number): string =>
       `l${n}: &l${n} [${Array.from({ length: 9 }, () => `*l${n - 1}`).join(', ')}]`
     const text = ['l0: &l0 [x]', ...[1, 2, 3, 4, 5, 6].map(level), 'services: {}'].join('\n')

@@ -29,14 +29,14 @@ const wholeNumber: ScalarTag = {
 
 export type Path = readonly PropertyKey[]
 
-/** More aliases than this are taken for an attack. */
+/** A file that expands more aliases than this is rejected as an alias bomb. */
 const MOST_ALIASES = 1000
 
-/** No compose file is nested deeper, unless an alias is inside its own anchor. */
+/** Real compose files are far shallower. The limit catches an alias inside its own anchor. */
 const MAX_DEPTH = 32
 
 export class ComposeDocument {
-  /** The paths of the tags `!reset` and `!override`: what earlier files say there does not count. */
+  /** The paths tagged `!reset` or `!override`. Values from earlier files are discarded at these paths. */
   readonly cleared: readonly Path[]
   private readonly value: unknown
   private readonly lines = new LineCounter()
@@ -70,7 +70,7 @@ export class ComposeDocument {
     }
   }
 
-  /** The data with its variables filled in. @throws UsageError for a wrong expression, with its place */
+  /** Returns the data with variables interpolated. @throws UsageError with the position of an invalid expression */
   filled(variables: Variables): unknown {
     const fill = (value: unknown, path: Path): unknown => {
       if (typeof value === 'string') {
@@ -97,7 +97,7 @@ export class ComposeDocument {
     return fill(this.value, [])
   }
 
-  /** Removes what is tagged `!reset`. @returns the paths of both tags */
+  /** Removes the entries tagged `!reset`. @returns the paths tagged `!reset` or `!override` */
   private removeReset(): readonly Path[] {
     const cleared: Path[] = []
     visit(this.document, {
@@ -112,13 +112,13 @@ export class ComposeDocument {
     return cleared
   }
 
-  /** An error with one line: the place, the path and the message. */
+  /** Builds a one-line error: `file:line:column: path: message`. */
   wrong(path: Path, message: string): UsageError {
     const name = path.length === 0 ? '' : `${path.map(String).join('.')}: `
     return new UsageError(`${this.place(path)}: ${name}${message}`)
   }
 
-  /** How many parts of a path are in the file. */
+  /** The length of the longest prefix of `path` that exists in this file. */
   reach(path: Path): number {
     for (let length = path.length; length > 0; length--)
       if (this.offset(path.slice(0, length)) !== undefined) return length

@@ -3,7 +3,7 @@ import { readVariables } from './dotenv.ts'
 
 const read = (text: string) => readVariables(text, (name) => ({ SHELL_VAR: 'shell' })[name])
 
-describe('a file of variables', () => {
+describe('an env file', () => {
   test.each([
     ['A=1', { A: '1' }],
     ['  export A = 1  ', { A: '1' }],
@@ -22,11 +22,11 @@ describe('a file of variables', () => {
     ['SHELL_VAR\nNONE\nA=1', { SHELL_VAR: 'shell', A: '1' }],
     ['A=1\r\nB=2\r\n', { A: '1', B: '2' }],
     ['\uFEFFA=1', { A: '1' }],
-  ])('%j', (text, values) => {
+  ])('%j is parsed', (text, values) => {
     expect(read(text)).toEqual(values)
   })
 
-  test('its own lines count more than earlier files', () => {
+  test('prefers its own variables to those of earlier files', () => {
     const earlier = { HOST: 'localhost', PORT: '1' }
     const read = readVariables(`HOST=leader\nURL=\${HOST}:$PORT`, () => undefined, earlier)
     expect(read).toEqual({ HOST: 'leader', URL: 'leader:1' })

@@ -1,8 +1,7 @@
 /**
- * Reads files of variables (`.env`, `env_file`) as docker compose does: `NAME=value`, `NAME: value`, `export
- * NAME=value`; a name alone takes the value of the environment. Values without quotes end before ` #`. Variables are
- * filled in, except between single quotes, from the environment, the lines above and earlier files. A dollar that
- * begins no variable stays.
+ * Parses env files (`.env`, `env_file`) as docker compose does: `NAME=value`, `NAME: value` and `export NAME=value`. A bare
+ * name inherits its value from the environment. An unquoted value ends before ` #`. Except in single quotes, variables are
+ * interpolated from the environment, then the lines above, then earlier files. A `$` that starts no variable is kept.
  */
 import { ownValue } from '../../checkers/core/maps.ts'
 import { messageOf } from '../errors.ts'
@@ -83,7 +82,7 @@ const escapes: Readonly<Record<string, string>> = {
   r: '\r',
   t: '\t',
   v: '\v',
-  // An escaped dollar begins no variable.
+  // `\$` becomes `$$`, which interpolation then turns into a literal dollar.
   '"': '"',
   '\\': '\\',
   $: '$$',
@@ -94,6 +93,6 @@ const unescaped = (text: string): string =>
     letter === undefined ? String.fromCharCode(Number.parseInt(octal!, 8)) : escapes[letter]!,
   )
 
-/** The start of a line, without a value, which may be secret. */
+/** Quotes a line for an error message. Omits the value, which may be secret. */
 const quoted = (text: string): string =>
   JSON.stringify(text.split('\n', 1)[0]!.replace(/([=:]).+/, '$1…'))

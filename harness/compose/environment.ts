@@ -1,6 +1,6 @@
 /**
- * The environment variables for a compose file: those of schism's own environment count first, then those of
- * `--env-file` or `.env`. The used ones are remembered, because the command that repeats a run has to set them.
+ * The environment variables for a compose file. schism's own environment takes precedence over `--env-file` or `.env`.
+ * Variables read from schism's environment are recorded, because the command that repeats the run must set them.
  */
 
 import { devNull } from 'node:os'
@@ -37,17 +37,17 @@ export class Environment {
     return Object.fromEntries([...this.taken].toSorted(([a], [b]) => (a < b ? -1 : 1)))
   }
 
-  /** Adds the variables of files, which do not replace present ones. */
+  /** Adds variables from env files. Existing variables take precedence. */
   with(paths: readonly string[], need: Need): Environment {
     return this.withValues(this.read(paths, need))
   }
 
-  /** Adds variables, which do not replace present ones. */
+  /** Adds variables. Existing variables take precedence. */
   withValues(values: Values): Environment {
     return new Environment(this.shell, { ...values, ...this.files }, this.taken)
   }
 
-  /** Reads files of variables; a later file wins. @throws UsageError that names the file and the line */
+  /** Reads env files; a later file wins. @throws UsageError that names the file and the line */
   read(paths: readonly string[], need: Need, parse = readVariables, earlier: Values = {}): Values {
     let found: Values = {}
     for (const path of paths) {
@@ -64,7 +64,7 @@ export class Environment {
   }
 }
 
-/** Far more than any compose file or file of variables has. */
+/** Far larger than any real compose file or env file. */
 const MAX_BYTES = 16 * 2 ** 20
 
 /** @throws UsageError if a required file cannot be read */

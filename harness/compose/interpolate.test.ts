@@ -8,7 +8,7 @@ const variables: Readonly<Record<string, string>> = { A: 'a', EMPTY: '', PORT: '
 const filled = (text: string): string =>
   interpolate(text, { value: (name) => variables[name], unset: () => {} })
 
-/** Written with % for $, which would look like a template's. */
+/** The cases use % for $, so that they do not look like template literals. */
 const dollars = (text: string): string => text.replaceAll('%', '$')
 
 describe('variables of a compose file', () => {
@@ -30,7 +30,7 @@ describe('variables of a compose file', () => {
     ['%{NONE:-}', ''],
     ['%{NONE:-a:b-c}', 'a:b-c'],
     ['echo "{}"', 'echo "{}"'],
-  ])('%s is %s', (text, value) => {
+  ])('%s expands to %s', (text, value) => {
     expect(filled(dollars(text))).toBe(dollars(value))
   })
 
@@ -46,7 +46,7 @@ describe('variables of a compose file', () => {
     expect(() => filled(dollars(text))).toThrow(message)
   })
 
-  test('what is not set is told', () => {
+  test('unset variables without a default are reported', () => {
     const unset: string[] = []
     const value = interpolate(dollars('%NONE %{ALSO} %{A} %{THIRD:-3}'), {
       value: (name) => variables[name],
@@ -56,7 +56,7 @@ describe('variables of a compose file', () => {
     expect(unset).toEqual(['NONE', 'ALSO'])
   })
 
-  test('random expressions mean what they mean to a shell', async () => {
+  test('random expressions expand as they do in bash', async () => {
     const samples = fc.sample(expression, { numRuns: 300, seed: 7 })
     const script = samples.map((text) => `printf '%s\\n' "${text}"`).join('\n')
     const { stdout } = await execa('bash', ['-c', script], {
@@ -68,7 +68,7 @@ describe('variables of a compose file', () => {
   })
 })
 
-/** Text, variables that are set, empty or not set at all, and defaults within defaults. */
+/** Generates literal text, variables (set, empty or unset) and nested defaults. */
 const { expression } = fc.letrec<{ expression: string; piece: string }>((tie) => {
   const name = fc.constantFrom('A', 'EMPTY', 'PORT', 'NONE')
   const text = fc.stringMatching(/^[a-c0-2.:/ -]{0,4}$/)

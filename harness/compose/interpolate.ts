@@ -5,13 +5,13 @@
 
 export interface Variables {
   readonly value: (name: string) => string | undefined
-  /** Is called for a variable that is not set and has no default: it becomes empty. */
+  /** Called for each unset variable without a default. Such a variable expands to the empty string. */
   readonly unset: (name: string) => void
-  /** Keeps a dollar that begins no variable, which is otherwise an error. */
+  /** Keeps a `$` that starts no variable. By default, that is an error. */
   readonly dollar?: 'kept'
 }
 
-/** @throws Error for a wrong expression, or with the message of a `?` */
+/** @throws Error for an invalid expression, or for a missing required variable (`${NAME:?message}`) */
 export const interpolate = (text: string, variables: Variables): string => {
   const [value, end] = expand(text, 0, variables, 'text')
   if (end < text.length) throw new Error(`unexpected } in ${JSON.stringify(text)}`)
@@ -20,7 +20,7 @@ export const interpolate = (text: string, variables: Variables): string => {
 
 type Within = 'text' | 'braces'
 
-/** Expands a text from a position to its end, or to the closing brace. */
+/** Expands `text` from the index `from` to its end or, inside braces, to the closing brace. */
 const expand = (
   text: string,
   from: number,

@@ -24,7 +24,7 @@ const specification = {
   volume: 'driver driver_opts external labels name',
 } as const
 
-test.each(Object.entries(specification))('of %s', (part, keys) => {
+test.each(Object.entries(specification))('every %s key is known', (part, keys) => {
   const raw = Object.fromEntries(keys.split(/\s+/).map((key) => [key, 'something']))
   const found = findIgnoredKeys(part as keyof typeof specification, raw)
   expect(found.filter(({ reason }) => reason === 'unknown key')).toEqual([])

@@ -11,7 +11,7 @@ interface Part {
   readonly known: readonly string[]
   /** Keys without an effect on a test: logging, publishing, descriptions, updates. */
   readonly harmless: string
-  /** Reason → keys that schism ignores for it. */
+  /** Maps a reason to the keys that schism ignores for that reason. */
   readonly ignored: Readonly<Record<string, string>>
 }
 
@@ -95,7 +95,7 @@ const parts = {
   },
 } as const satisfies Readonly<Record<string, Part>>
 
-/** Values that are the default anyway. */
+/** Ignored keys are not reported if they have one of these default values. */
 const defaults: Readonly<Record<string, readonly unknown[]>> = {
   driver: ['bridge', 'local', 'default'],
   mode: ['replicated'],

@@ -1,6 +1,6 @@
 /**
- * Merges compose files into one project, as `docker compose -f FILE -f FILE` does: fills in variables, resolves
- * `extends` and `include`, and puts each file over those before it. Relative paths become absolute.
+ * Merges compose files into one project, as `docker compose -f FILE -f FILE` does. Interpolates variables, resolves
+ * `extends` and `include`, and makes relative paths absolute. Later files override earlier ones.
  */
 
 import { existsSync } from 'node:fs'
@@ -61,13 +61,13 @@ const nothing: Sections = { services: {}, networks: {}, volumes: {}, configs: {}
 
 interface LoadContext {
   readonly environment: Environment
-  /** The folder of relative paths. */
+  /** Relative paths are resolved against this folder. */
   readonly folder: string
-  /** Collects all files, for the places in error messages. */
+  /** Collects every parsed file, so that error messages can give a position. */
   readonly documents: ComposeDocument[]
-  /** Is called for variables that are not set. */
+  /** Called for each unset variable. */
   readonly unset: (name: string) => void
-  /** The files that include or extend this one. */
+  /** The chain of files that include this one, used to detect cycles. */
   readonly within: readonly string[]
 }
 
@@ -75,7 +75,7 @@ interface LoadContext {
 export const loadProject = (files: readonly string[], context: LoadContext): Sections =>
   files.reduce((before, file) => putOver(file, before, context), nothing)
 
-/** The project's name in the files; the last one counts. */
+/** Returns the project's `name` from the last file that sets it. */
 export const findProjectName = (
   files: readonly string[],
   environment: Environment,
@@ -181,7 +181,7 @@ const extendService = (name: string, place: Extending, way: readonly string[]): 
   return mergeParts(ownValue(cleared.services, name) ?? {}, own)
 }
 
-/** Reads the services of another file, whose relative paths begin in its own folder. */
+/** Reads the services of another file, resolving its relative paths against its own folder. */
 const readOther = (
   file: string,
   { context }: Extending,
@@ -194,7 +194,7 @@ const readOther = (
   return { services: own.services, file: path, document, context: there }
 }
 
-/** The later one wins. */
+/** Merges two projects; `later` overrides `before`. */
 const mergeSections = (before: Sections, later: Sections): Sections =>
   Object.fromEntries(
     sections.map((section) => {
@@ -207,7 +207,7 @@ const mergeSections = (before: Sections, later: Sections): Sections =>
     }),
   ) as unknown as Sections
 
-/** Removes what is at a path. */
+/** Returns a copy without the value at the given path. */
 const without = <T extends object>(from: T, [key, ...rest]: Path): T => {
   const { [String(key)]: there, ...others } = from as Raw
   if (!Object.hasOwn(from, String(key))) return from

@@ -1,4 +1,4 @@
-/** Several files as one project: what the later one changes, what is included and extended, and variables around it all. */
+/** Tests projects of several files: overrides, `include`, `extends` and variables. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -70,7 +70,7 @@ describe('a second file', () => {
     expect(portsOf(file, 'kv')).toEqual([7000, 7001])
   })
 
-  test('takes out what it marks by !reset, and replaces what it marks by !override', () => {
+  test('removes values tagged !reset, and replaces values tagged !override', () => {
     write({
       'a.yml': 'services: {kv: {image: a, user: "1", ports: ["1"], environment: {A: 1}}}',
       'b.yml': 'services:\n  kv:\n    user: !reset null\n    ports: !override ["2"]\n',
@@ -81,7 +81,7 @@ describe('a second file', () => {
     expect(file.variablesOf('kv')).toEqual({ A: '1' })
   })
 
-  test('has paths that begin in the folder of the first', () => {
+  test('resolves relative paths against the first file’s folder', () => {
     write({
       'a.yml': 'services: {kv: {image: a}}',
       'deep/b.yml': 'services: {kv: {image: !reset null, build: ./src}}',
@@ -92,7 +92,7 @@ describe('a second file', () => {
     })
   })
 
-  test('is named where something in it is wrong', () => {
+  test('is named in the error if it holds the invalid value', () => {
     write({
       'a.yml': 'services: {kv: {image: a, command: x}}',
       'b.yml': 'services:\n  kv:\n    command: {a: 1}\n',
@@ -123,7 +123,7 @@ describe('other files', () => {
     expect(() => read(['a.yml'])).toThrow(/a\.yml includes itself/)
   })
 
-  test('have services that are extended, with paths of their own folder', () => {
+  test('provide services for extends, with paths relative to their own folder', () => {
     write({
       'a.yml': 'services: {kv: {extends: {file: common/b.yml, service: base}, user: "7"}}',
       'common/b.yml':
@@ -140,7 +140,7 @@ describe('other files', () => {
 describe('variables', () => {
   const compose = `services: {kv: {image: "\${A}-\${B}-\${C:-none}", environment: [A, "INNER=\${B}"]}}`
 
-  test('come from the environment first, then from .env, and may be made of others', () => {
+  test('come from the environment first, then from .env, and may refer to other variables', () => {
     write({ 'a.yml': compose, '.env': `A=file\nB="\${A}+\${D}"\n` })
     const file = read(['a.yml'], { A: 'shell', D: 'd' })
     expect(imageOf(file, 'kv')).toEqual({ reference: 'shell-shell+d-none' })
@@ -148,7 +148,7 @@ describe('variables', () => {
     expect(file.variables).toEqual({ A: 'shell', D: 'd' })
   })
 
-  test('come from the files that are named instead; the last one counts', () => {
+  test('come from the given env files instead of .env, and the last file wins', () => {
     write({ 'a.yml': compose, '.env': 'A=0\nC=0', 'one.env': 'A=1\nB=1', 'two.env': `B=\${A}2` })
     expect(imageOf(read(['a.yml'], {}, ['one.env', 'two.env']), 'kv')).toEqual({
       reference: '1-12-none',
@@ -156,13 +156,13 @@ describe('variables', () => {
     expect(() => read(['a.yml'], {}, ['three.env'])).toThrow(/three\.env: cannot be read/)
   })
 
-  test('name the project', () => {
+  test('include COMPOSE_PROJECT_NAME, which overrides the project name', () => {
     write({ 'a.yml': `name: own\nservices: {kv: {image: "\${COMPOSE_PROJECT_NAME}"}}` })
     expect(imageOf(read(['a.yml']), 'kv')).toEqual({ reference: 'own' })
     expect(read(['a.yml'], { COMPOSE_PROJECT_NAME: 'given' }).name).toBe('given')
   })
 
-  test('of a container come from its files, of which some may be absent', () => {
+  test('of a container also come from env_file, and optional files may be missing', () => {
     write({
       'a.yml': `services:
   kv:

@@ -1,6 +1,6 @@
 /**
- * Merges one compose file over another, or a service over the one that it extends, as docker compose does: maps by key,
- * lists joined, commands replaced. Parts that may be a list or a map become maps first.
+ * Merges one compose file over another, or a service over its `extends` base, as docker compose does: maps are merged by
+ * key, lists are concatenated, and commands are replaced. Fields that may be a list or a map are converted to maps first.
  */
 import { ownValue } from '../../checkers/core/maps.ts'
 import { splitAtColons } from '../../results/platform.ts'
@@ -12,7 +12,7 @@ export const isRecord = (value: unknown): value is Raw =>
 
 type Scalar = string | number | bigint | boolean
 
-/** Only scalars are normalized. Other values stay as they are, and the schema reports them with their place. */
+/** Only scalars are normalized. Other values stay as they are, and the schema reports their position. */
 const isScalarList = (value: unknown): value is readonly Scalar[] =>
   Array.isArray(value) && value.every((item) => typeof item !== 'object')
 
@@ -34,7 +34,7 @@ const byName =
   (value: unknown): unknown =>
     isScalarList(value) ? Object.fromEntries(value.map((name) => [String(name), of()])) : value
 
-/** Turns parts of a service that have several forms into one form. */
+/** Converts each field that has several syntaxes to a single one. */
 const normalize: Readonly<Record<string, (value: unknown) => unknown>> = {
   environment: asAssignments,
   labels: asAssignments,
@@ -62,14 +62,14 @@ export const normalizeService = (service: Raw): Raw =>
     ]),
   )
 
-/** Parts that are replaced, not merged. */
+/** Fields that are replaced, not merged. */
 const replaced = new Set(['command', 'entrypoint', 'healthcheck.test', 'ipam.config'])
-/** Maps in which a name without a value has a meaning: the value comes from the environment. */
+/** In these maps, a key without a value overrides an earlier value instead of being skipped. */
 const assigned = new Set(['environment', 'labels', 'annotations', 'sysctls', 'build.args'])
 /** Lists whose entries replace earlier ones with the same path in the container. */
 const placed = new Set(['volumes', 'configs', 'secrets', 'devices'])
 
-/** The later one wins. Services must be normalized. @param within the keys of the parents */
+/** Merges `later` over `before`. Services must be normalized. @param within the dotted path of the parent */
 export const mergeParts = (before: Raw, later: Raw, within = ''): Raw => {
   const both: Record<string, unknown> = { ...before }
   for (const [key, value] of Object.entries(later)) {

@@ -1,4 +1,4 @@
-/** The network of a run against the networks of the compose file, and the addresses that members then get. */
+/** Tests which of the compose file's networks a run uses, and which addresses its containers get. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -24,13 +24,13 @@ const remarksOf = (text: string): readonly string[] => {
   return file.remarks.map((line) => line.replace(/^.*yml: /, ''))
 }
 
-test('a network has IPv4 alone, unless the file enables IPv6', () => {
+test('a network is IPv4-only unless the file enables IPv6', () => {
   const plain = 'services: {a: {image: x}, b: {image: x}}\n'
   expect(planOf(plain)).toEqual({ ipv6: false, fixed: { a: {}, 'b-1': {} } })
   expect(planOf(`${plain}networks: {default: {enable_ipv6: true}}`).ipv6).toBe(true)
 })
 
-test('addresses are those of the file; others get free ones, and so does a second container', () => {
+test('a service’s first container gets its fixed address, and unassigned addresses are filled with free ones', () => {
   const plan = planOf(`
 services:
   a: {image: x, networks: {inner: {ipv4_address: 10.93.7.101}}}
@@ -70,7 +70,7 @@ networks: {front: {ipam: {config: [{subnet: 10.1.0.0/16}]}}, back: {ipam: {confi
   ])
 })
 
-test('an address outside its network is refused with its place', () => {
+test('an address outside its subnet is rejected with its position', () => {
   const text = `services:
   a:
     networks: {n: {ipv4_address: 10.9.0.5}}

@@ -1,6 +1,6 @@
 /**
- * Chooses the one network of a run from those of a compose file, with its subnet and the fixed addresses of services.
- * If services are in several networks, the one that gives most addresses is taken, because a node has one address.
+ * Chooses one of the compose file's networks for the run, with its subnet and the services' fixed addresses. A node is on
+ * only one network, so if there are several, schism takes the network in which the most services have a fixed address.
  */
 import { defined } from '../../results/defined.ts'
 import { overlap, rangeOf } from '../addresses.ts'
@@ -12,7 +12,7 @@ interface Participant {
   readonly name: string
 }
 
-/** @param services decide which network is taken; they must be those for which `listSubnets` was checked */
+/** @param services determine the network; must be the same services whose subnets (`listSubnets`) were checked */
 export const networkOf = (
   file: ComposeFile,
   participants: readonly Participant[],
@@ -25,7 +25,7 @@ export const networkOf = (
   return {
     ipv6: all.some((name) => file.network(name).enable_ipv6 === true),
     ...defined({ ipv4Subnet: ipv4?.subnet, ipv4Gateway: ipv4?.gateway, ipv6Subnet: ipv6?.subnet }),
-    // Only the first container of a service can have its address.
+    // A fixed address can go to only one container, so the service's first replica gets it.
     fixed: Object.fromEntries(
       participants
         .filter(isFirst)
@@ -46,7 +46,7 @@ export const listSubnets = (
   )
 }
 
-/** Remarks on what differs from the file's networks. @throws UsageError for impossible addresses */
+/** Tells the user how the run's network differs from the file. @throws UsageError for an invalid subnet or address */
 export const remarkNetworks = (file: ComposeFile, services: readonly string[]): void => {
   const { main, all } = networksOf(file, services)
   const { ipv4 } = subnetsOf(file, services, main)
@@ -72,7 +72,7 @@ interface Subnet {
   readonly gateway?: string | undefined
 }
 
-/** A network's subnets. If the file names none, as for an external network, it is the /24 of the fixed addresses. */
+/** A network's subnets. If the file has no IPv4 subnet (an external network, say), uses the first fixed address's /24. */
 const subnetsOf = (
   file: ComposeFile,
   services: readonly string[],
@@ -104,7 +104,7 @@ const subnetsOf = (
   return { ipv4, ipv6: named.find(({ subnet }) => subnet.includes(':')) }
 }
 
-/** The networks of services, and the one whose addresses count. */
+/** Returns all networks of these services, and the main network, whose addresses the run uses. */
 const networksOf = (
   file: ComposeFile,
   services: readonly string[],

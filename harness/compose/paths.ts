@@ -1,17 +1,17 @@
-/** Makes the relative paths of a compose file absolute. They begin in the project's folder. */
+/** Makes the relative paths of a compose file absolute by resolving them against the project's folder. */
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { splitAtColons } from '../../results/platform.ts'
 import { isRecord, type Raw } from './merge.ts'
 
-/** Whether a build's context is no local folder: a repository, an archive on the web, another image. */
+/** Whether a build context is remote: a repository, an archive on the web, or another image. */
 export const isRemote = (context: string): boolean =>
   /^(\w+:\/\/|git@|git:|docker-image:|service:|target:|github\.com\/)|\.git(#|$)/.test(context)
 
 const absolute = (folder: string, path: string): string =>
   path.startsWith('~') ? join(homedir(), path.slice(1)) : resolve(folder, path)
 
-/** @param service normalized */
+/** @param service must be normalized (`normalizeService`) */
 export const withAbsolutePaths = (service: Raw, folder: string): Raw => {
   const at = (path: unknown): unknown => (typeof path === 'string' ? absolute(folder, path) : path)
   const { build, env_file: files, volumes } = service
@@ -30,7 +30,7 @@ export const withAbsolutePaths = (service: Raw, folder: string): Raw => {
   }
 }
 
-/** A named volume's source is no path. */
+/** Resolves the source of a bind mount. A named volume's source is a name, so it is left alone. */
 const mountOf = (volume: unknown, at: (path: unknown) => unknown): unknown => {
   if (isRecord(volume))
     return volume.type === 'bind' ? { ...volume, source: at(volume.source) } : volume
@@ -39,6 +39,6 @@ const mountOf = (volume: unknown, at: (path: unknown) => unknown): unknown => {
   return /^[./~]/.test(from) && rest.length > 0 ? [at(from), ...rest].join(':') : volume
 }
 
-/** For a config or a secret. */
+/** Resolves the `file` of a config or secret. */
 export const withAbsoluteFile = (source: Raw, folder: string): Raw =>
   typeof source.file === 'string' ? { ...source, file: absolute(folder, source.file) } : source

@@ -1,4 +1,4 @@
-/** A project of compose files. Its services are checked when they are first used. */
+/** A project made of one or more compose files. Each service is validated on first use. */
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { z } from 'zod'
@@ -25,14 +25,14 @@ import {
 export interface ComposeOptions {
   /** The environment variables of schism. */
   readonly shell: Readonly<Record<string, string | undefined>>
-  /** Files of variables that replace the `.env` beside the first compose file. */
+  /** Env files to read instead of the `.env` beside the first compose file. */
   readonly envFiles?: readonly string[]
 }
 
 export class ComposeFile {
   /** The first file, as the user gave it. */
   readonly file: string
-  /** The project's name: that in the file, else its folder's. */
+  /** The project's name: `COMPOSE_PROJECT_NAME`, else `name` in the files, else the folder's name. */
   readonly name: string
   /** Remark → the services that it is about. Grows as services are read. */
   private readonly known = new Map<string, Set<string>>()
@@ -80,7 +80,7 @@ export class ComposeFile {
     return this.environment.value(name)
   }
 
-  /** @throws UsageError for what is wrong in the service */
+  /** @throws UsageError if the service is invalid */
   service(name: string): Service {
     const known = this.read.get(name)
     if (known !== undefined) return known
@@ -132,9 +132,9 @@ export class ComposeFile {
         if (used(kind, name)) this.remarkKeys(`${kind}.${name}.`, part, raw)
   }
 
-  /** An error with one line that begins with the place of a path. */
+  /** Builds a one-line error that starts with the position of `path`. */
   wrong(path: Path, message: string): UsageError {
-    // The last file that has most of the path.
+    // Blame the file that contains the longest prefix of the path. On a tie, the later file wins.
     const [nearest] = this.documents.toReversed().toSorted((a, b) => b.reach(path) - a.reach(path))
     return nearest!.wrong(path, message)
   }
@@ -153,7 +153,7 @@ export class ComposeFile {
     })
   }
 
-  /** The variables of a service's container: those of the compose file, then those of its env files. */
+  /** The environment of a service's container. `environment` takes precedence over `env_file`. */
   variablesOf(name: string): Values {
     const { environment = {}, env_file = [] } = this.service(name)
     const own = this.valuesOf(environment)
@@ -176,7 +176,7 @@ export class ComposeFile {
     )
   }
 
-  /** A container may print what its variables and commands contain. */
+  /** Registers secrets for redaction, because a container may log its variables and commands. */
   private addSecretsOf(service: Service): void {
     const { environment = {}, build, entrypoint = [], command = [], healthcheck } = service
     addSecretVariables(environment)

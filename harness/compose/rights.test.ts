@@ -15,7 +15,7 @@ for (const folder of ['p/sockets/deep', 'p/conf', 'p-outside/inner'])
 const server = createServer().listen(join(cwd, 'sockets/deep/s'))
 await once(server, 'listening')
 symlinkSync('../p-outside', join(cwd, 'link'))
-// As text, `inner/..` is the project. For the kernel, it is the folder above the link's target.
+// Lexically, `inner/..` is the project folder. The kernel resolves it to the parent of the link's target.
 symlinkSync('../p-outside/inner', join(cwd, 'inner'))
 symlinkSync('inner/..', join(cwd, 'above'))
 execFileSync('mkfifo', [join(cwd, 'pipe')])
@@ -24,7 +24,7 @@ afterAll(() => {
   rmSync(root, { recursive: true })
 })
 
-/** Exit code 253 means that the file was accepted: no engine answers. */
+/** Exit code 253 means that the file was accepted, and the run then failed because Docker is unreachable. */
 const testService = (
   { ipam, ...service }: Record<string, unknown>,
   ...options: readonly string[]

@@ -1,6 +1,6 @@
 /**
- * Finds what a compose file grants beyond an ordinary container, and asks for the user's consent. Keys that schism never
- * grants, such as `privileged` and `devices`, are in `keys.ts`.
+ * Finds the privileges that a compose file requests beyond those of an ordinary container, and requires the user's consent.
+ * Keys that schism never grants, such as `privileged` and `devices`, are in `keys.ts`.
  */
 import { realpathSync, statSync } from 'node:fs'
 import { dirname, resolve, sep } from 'node:path'
@@ -20,16 +20,19 @@ export interface Consent {
 interface Right {
   readonly path: Path
   readonly danger: string
-  /** The arguments that allow it. */
+  /** The command-line option that grants this privilege. */
   readonly option: string
 }
 
-/** Every container has these. Files add them again after `cap_drop: [ALL]`. */
+/** Docker's default capabilities. They need no consent; compose files often add them back after `cap_drop: [ALL]`. */
 const DEFAULT_CAPABILITIES =
   `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW
   SETFCAP SETGID SETPCAP SETUID SYS_CHROOT`.split(/\s+/)
 
-/** @param specs by service @throws UsageError with the first right that lacks consent, and the options for all of them */
+/**
+ * @param specs keyed by service
+ * @throws UsageError that names the first privilege without consent, and lists the options that grant all of them
+ */
 export const requireConsent = (
   file: ComposeFile,
   specs: ReadonlyMap<string, NodeSpec>,
@@ -47,7 +50,7 @@ export const requireConsent = (
   throw file.wrong(first.path, `${first.danger}; if you trust these containers, add ${options}`)
 }
 
-/** As the Docker engine reads it. */
+/** Docker ignores case and the `CAP_` prefix. */
 const normalize = (capability: string): string => capability.toUpperCase().replace(/^CAP_/, '')
 
 const listCapabilities = (
@@ -67,7 +70,7 @@ const listCapabilities = (
   )
 }
 
-/** These limits let a process starve those of the host, as the capability SYS_NICE does. */
+/** The `rtprio` and `nice` ulimits let a container starve host processes, so they need the same consent as SYS_NICE. */
 const listPriorities = (
   specs: ReadonlyMap<string, NodeSpec>,
   { allowCapabilities = [] }: Consent,
@@ -85,7 +88,7 @@ const listPriorities = (
   )
 }
 
-/** The consent names the subnet. NET_ADMIN does not imply it, because that reaches only the container's own network. */
+/** Consent must name the subnet. NET_ADMIN does not imply it, because NET_ADMIN affects only the container's own network. */
 export const listUnconfirmedSubnets = (
   file: ComposeFile,
   services: readonly string[],
@@ -93,7 +96,7 @@ export const listUnconfirmedSubnets = (
 ) =>
   listSubnets(file, services).filter(({ subnet }) => !allowCapabilities.includes(`route:${subnet}`))
 
-/** This machine counts even if the engine is on another, because the tunnel takes schism's connections to these addresses. */
+/** Checks this machine's addresses even if Docker is remote, because the tunnel captures schism's connections to the subnet. */
 const listRoutes = (
   file: ComposeFile,
   services: readonly string[],
@@ -112,7 +115,7 @@ const listRoutes = (
     ]
   })
 
-/** A folder outside the project may be the user's home. Its files would go to the engine, and the containers could read them. */
+/** A folder outside the project may be the user's home. Mounting it would expose its files to Docker and the containers. */
 const listMounts = (
   file: ComposeFile,
   specs: ReadonlyMap<string, NodeSpec>,
@@ -138,7 +141,7 @@ const listMounts = (
 
 const findRealPath = (path: string): string => {
   try {
-    // Node's own version resolves `..` in the target of a link as text, unlike the kernel.
+    // Plain `realpathSync` resolves `..` in a symlink's target lexically, unlike the kernel.
     return realpathSync.native(path)
   } catch {
     return resolve(path)

@@ -1,6 +1,6 @@
 /**
- * What schism takes from a compose file. Of the several forms that the Compose specification allows, each part gets
- * one.
+ * Schemas for the compose fields that schism uses. Where the Compose specification allows several syntaxes for a field, the
+ * schema converts them to one.
  */
 
 import { split } from 'shlex'
@@ -13,7 +13,7 @@ const scalar = z.union([z.string(), z.number(), z.bigint(), z.boolean()], {
 })
 const text = scalar.transform(String)
 
-/** A variable gives text. */
+/** Accepts strings too, because an interpolated variable is always a string. */
 const flag = z.union(
   [z.boolean(), z.enum(['true', 'false']).transform((found) => found === 'true')],
   {
@@ -67,7 +67,7 @@ const hosts = z.union([
     ),
 ])
 
-/** `0440` is octal in YAML; in quotes it is read as octal here. */
+/** A file mode. YAML parses a bare `0440` as octal; a quoted one is parsed as octal here. */
 const octal = z.union([z.number(), z.string().transform((digits) => Number.parseInt(digits, 8))])
 
 const grantDefaults = { target: undefined, mode: undefined, uid: undefined, gid: undefined }
@@ -150,7 +150,7 @@ const networks = z.record(
 
 const whole = z.coerce.number().int()
 
-/** As many as `--nodes` allows for one service. */
+/** The maximum matches the limit of `--nodes` for one service. */
 const replicas = whole.min(0).max(99)
 
 const limit = z.union([

@@ -1,6 +1,6 @@
 /**
- * Chooses the services of a compose file that take faults (the tested ones), those that take clients, and the helpers that
- * they depend on. A service's containers are called like it, or `service-1`, `service-2`, … if there are several.
+ * Selects the services under test (the fault targets), the services that clients connect to, and the helpers they depend on.
+ * A container is named after its service; replicas are named `service-1`, `service-2`, …
  */
 import picomatch from 'picomatch'
 import { UsageError } from '../errors.ts'
@@ -16,10 +16,10 @@ export interface Selection {
   readonly serving: readonly string[]
 }
 
-/** Globs. */
+/** Each entry is a glob over service names. */
 interface WantedServices {
   readonly services: readonly string[]
-  /** Absent: the same as `services`. */
+  /** Defaults to `services`. */
   readonly clientServices?: readonly string[]
   readonly helpers?: readonly string[]
 }
@@ -44,8 +44,9 @@ export const selectServices = (
 }
 
 /**
- * The containers of a service. Nodes of one role count as replicas of each other, which can restore a wiped disk. That is
- * assumed of all services that take both faults and clients, as in `node1`, `node2`, `node3`, and of no others.
+ * The containers of a service. Nodes with the same role count as replicas of each other, so they can restore a wiped disk.
+ * All services that get both faults and clients (say `node1`, `node2`, `node3`) share the role `server`. Any other tested
+ * service has its own role.
  */
 export const membersOf = (
   file: ComposeFile,
@@ -61,7 +62,7 @@ export const membersOf = (
   return names.map((name) => ({ name, role, serves, service }))
 }
 
-/** Which services call which others, as far as `depends_on` and `links` tell, if one of the two is tested. */
+/** The `depends_on` and `links` edges that involve a tested service, except those of one-shot services. */
 export const listDependencies = (
   file: ComposeFile,
   { tested, helpers }: Selection,
@@ -93,7 +94,7 @@ export const linksOf = (
     return { service, alias }
   })
 
-/** The services that a service needs. */
+/** A service's direct dependencies, from `depends_on` and `links`. */
 const neededBy = (file: ComposeFile, name: string): readonly string[] => {
   const waited = Object.entries(file.service(name).depends_on ?? {}).map(
     ([service, { required }]) => ({ service, required, key: 'depends_on' }),
@@ -114,8 +115,9 @@ const neededBy = (file: ComposeFile, name: string): readonly string[] => {
 }
 
 /**
- * @param visited the services that were searched already; the number of ways through them may be exponential
- * @throws UsageError if the first service of the way waits for itself
+ * Searches depth-first for a dependency cycle through `way[0]`.
+ * @param visited services already searched; without it, the search could follow exponentially many paths
+ * @throws UsageError if there is such a cycle
  */
 const refuseCycle = (file: ComposeFile, way: readonly string[], visited: Set<string>): void => {
   const last = way.at(-1)!

@@ -82,7 +82,7 @@ export const healthOf = ({ healthcheck }: Service): readonly string[] | undefine
 
 const MAX_PORT = 65_535
 
-/** The TCP ports that a service names, published or not. */
+/** The container's TCP ports, from `ports` and `expose`. */
 export const portsOf = (file: ComposeFile, name: string): readonly number[] => {
   const { ports = [], expose = [] } = file.service(name)
   const found = [
@@ -105,10 +105,10 @@ export const portsOf = (file: ComposeFile, name: string): readonly number[] => {
   return [...new Set(numbers)]
 }
 
-/** Compose files say `256m` as well as `256mb`. */
+/** Compose allows `256m`, but the `bytes` package needs `256mb`. */
 const withByte = (size: string): string => size.replace(/[kmgt]$/i, '$&b')
 
-/** `name:[::1]` is `name:::1`. */
+/** Turns `name:[::1]` into `name:::1`. */
 const withoutBrackets = (host: string): string => host.replace(/\[(.*)\]$/, '$1')
 
 const settingsOf = (service: Service): ContainerSettings => {
@@ -133,7 +133,7 @@ const settingsOf = (service: Service): ContainerSettings => {
   })
 }
 
-/** The further names of a container on the network, including the one that docker compose gives. */
+/** A container's network aliases, including the name that docker compose would give it. */
 const aliasesOf = (
   file: ComposeFile,
   { service, node, participants }: Place,
@@ -190,7 +190,7 @@ const grantsOf = (
   return { texts, binds }
 }
 
-/** Larger files are no passwords or keys; bytes. */
+/** In bytes. A larger file is unlikely to be a password or key, so it is not redacted. */
 const LARGEST_SECRET = 2 ** 14
 
 const addSecretOf = (source: ReturnType<typeof sourceOf>): void => {

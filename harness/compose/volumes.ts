@@ -1,7 +1,7 @@
 /**
- * Places the data of a compose file's services. A volume that only one service mounts is copied for each container, so
- * that disk faults affect one node. Volumes of several services are shared. Folders that the file binds for writing are
- * copied in: a test must not change the user's files.
+ * Decides where the services store their data. If only one service mounts a volume, each container gets its own, so that a
+ * disk fault affects one node. A volume mounted by several services is shared. Writable bind mounts are copied into the
+ * container, because a test must not change the user's files.
  */
 
 import { type Stats, statSync } from 'node:fs'
@@ -18,7 +18,7 @@ interface Mount {
   readonly from: string | undefined
   readonly to: string
   readonly readOnly: boolean
-  /** Of a folder in memory. */
+  /** Mount options of a tmpfs. */
   readonly options?: string
 }
 
@@ -46,7 +46,7 @@ export const storageOf = (file: ComposeFile, place: Place) => {
     ],
     binds: kept.flatMap(({ bind }) => bind ?? []),
     copies: kept.flatMap(({ copy }) => copy ?? []),
-    /** Folders in memory, with their options. */
+    /** Maps each tmpfs path to its mount options. */
     memoryFolders: Object.fromEntries(
       [...kept.flatMap((one) => one.memory ?? []), ...memory].map(({ to, options }) => [
         to,
@@ -70,7 +70,7 @@ interface Provided {
   readonly isMissing?: boolean
 }
 
-/** These mean the engine's host, which may be another machine, so it does not matter whether this one has them. */
+/** These paths refer to the Docker host, which may be another machine. They are skipped whether or not they exist here. */
 const OF_THE_HOST = /^\/(proc|sys|dev(?!\/shm\/.))(\/|$)|^\/(var\/)?run\/.*\.sock$/
 /** Containers get this machine's time zone, if it has these files. */
 const TIME_ZONE = /^\/etc\/(localtime|timezone)$/
@@ -108,7 +108,7 @@ const findSource = (file: ComposeFile, path: string, { service }: Place): Stats 
   }
 }
 
-/** Remarks on what differs from the file's volumes. */
+/** Tells the user how the run's volumes differ from the file. */
 export const remarkVolumes = (file: ComposeFile, place: Place): void => {
   const { service } = place
   const { dataFolder, volumes, copies } = storageOf(file, place)
@@ -173,7 +173,7 @@ const shortMount = (entry: string): Mount => {
   return { kind: isAbsolute(first!) ? 'bind' : 'volume', from: first, to: second, readOnly }
 }
 
-/** `size=…,mode=…`, as the kernel takes them. */
+/** Formats tmpfs mount options: `size=…,mode=…`. */
 const optionsOf = (tmpfs: Readonly<Record<string, string | undefined>>): string =>
   Object.entries(tmpfs)
     .flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]))

@@ -15,7 +15,7 @@ export const git = async (...args: readonly string[]): Promise<string> => {
   throw new UsageError(`--commits: ${(stderr || shortMessage)!.split('\n')[0]}`)
 }
 
-/** One clone serves all commits, so that a build can reuse what the one before has made. */
+/** All commits share one clone, so that a build can reuse the output of the previous build. */
 export class Checkout {
   private folder: string | undefined
 
@@ -34,7 +34,7 @@ export class Checkout {
     const cwd = join(this.folder, here)
     if (!existsSync(cwd)) throw new EnvironmentError(`it has no folder ${here}`, 'build-failed')
     if (build !== undefined) await runBuild(build, cwd, signal)
-    // A system's TypeScript file imports schism and its driver from there.
+    // A system's TypeScript file imports schism and its database driver from `node_modules`.
     else if (existsSync('node_modules') && !existsSync(join(cwd, 'node_modules')))
       linkFolder(resolve('node_modules'), join(cwd, 'node_modules'))
     return cwd

@@ -1,7 +1,7 @@
 /**
- * The executor is the only way to run. It takes a specification and returns a result, on this machine (`local.ts`) or
- * on the workers of a queue (`../queue/executor.ts`). Tests, hunts, campaigns, CI, the minimizer and bisection differ
- * only in which specifications they send, and in what they conclude from the results.
+ * All runs go through an executor. It takes a specification and returns a result, on this host (`local.ts`) or on the
+ * workers of a queue (`../queue/executor.ts`). Tests, hunts, campaigns, CI, the minimizer and bisection differ only in which
+ * specifications they send, and in what they conclude from the results.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Reason } from '../../results/outcome.ts'
@@ -25,14 +25,14 @@ export interface Commit {
   readonly build?: string
 }
 
-/** Shows a run while it takes place. */
+/** Displays a run live. */
 export interface Watcher {
   readonly progress?: RunProgress
-  /** Stops the deterministic machine for a look inside, or shows how its snapshot is made. */
+  /** Pauses the virtual machine for inspection, or shows the progress of its snapshot. */
   readonly machine?: MachineOptions
 }
 
-/** Hears about every run of an executor, from the process in which it takes place. */
+/** Receives the start, events and end of every run of an executor. */
 export interface RunObserver {
   onStart(job: Job): void
   /** Gets faults and observations, but no operations of clients. A run in memory sends none. */
@@ -50,13 +50,13 @@ export interface Job {
   readonly keep: 'always' | 'unless-valid' | 'never'
   /** The command that repeats the run; absent: `schism replay` with its folder. */
   readonly command?: string
-  /** One of many runs of a system: the result has its `activity`, and containers are used again where that is safe. */
+  /** Marks a run of a search: the result includes `activity`, and containers are reused where that is safe. */
   readonly isSearch?: boolean
   /** Replaces the executor's limits for the checkers. */
   readonly limits?: Partial<CheckLimits>
   /** Runs the user's files as they are at this commit. Jobs for two commits must not overlap. */
   readonly commit?: Commit
-  /** In the deterministic machine: continues with another disturbance from this moment on. */
+  /** In the virtual machine: switches to a different timing perturbation from this moment on. */
   readonly branch?: NonNullable<Requests['branch']>
   /** Only for the local executor. */
   readonly onViolation?: OnViolation
@@ -71,7 +71,7 @@ export interface RunResult {
   /** Absent for a run in memory. */
   readonly report?: ReportText
   readonly activity?: Activity
-  /** What became of the planned faults. Present with `activity`, if there is a violation. */
+  /** The schedule as it was executed. Present with `activity`, if there is a violation. */
   readonly executed?: ExecutedSchedule
   /** The nodes of a cluster that was left running. */
   readonly kept?: readonly KeptNode[]
@@ -87,7 +87,7 @@ export interface Executor {
   /** How many jobs to keep submitted, so that no core waits for the next one. */
   backlog(cluster: ClusterName): number
   /**
-   * Executes a run. Never rejects: whatever goes wrong is a reason in the verdict.
+   * Executes a run. Never rejects: every failure is reported as a reason in the verdict.
    * @param signal ends the run early: its faults are healed, and its history so far is checked
    * @param watcher shows the run live, if it takes place on this machine
    */
@@ -107,7 +107,7 @@ export const searchJob = (spec: RunSpec): Job => ({
   isSearch: true,
 })
 
-/** The result of a run that has no verdict of its own. */
+/** The result of a run that failed before it got a verdict. */
 export const failedResult = ({ spec }: Job, reason: Reason, tookMs = 0): RunResult => ({
   verdict: recordUnjudged(`${spec.system}, seed ${spec.seed}`, reason),
   tookMs,

@@ -101,10 +101,10 @@ export class JobRunner {
       signal,
     })
     const { verdict, folder, report } = result
-    // Whatever went wrong must not last into the next run.
+    // Discards reused containers, so that the failure cannot affect the next run.
     if (errorsOf(verdict).length > 0) await succeeds(this.close())
     if (keep === 'unless-valid') {
-      // The verdict is safe, and a full disk shows in the next run.
+      // Errors are ignored: the verdict is already stored, and the next run will report a full disk.
       failuresOf(() =>
         writeWhole(folder, files.summary, `${stripVTControlCharacters(report.text)}\n`),
       )

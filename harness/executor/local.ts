@@ -1,4 +1,4 @@
-/** The executor for this machine: one pool of child processes, which stay for the next job. */
+/** The executor for this host: a pool of child processes that are reused between jobs. */
 import { setMaxListeners } from 'node:events'
 import { INTERRUPTION } from '../../results/outcome.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
@@ -23,9 +23,9 @@ import { Slots } from './slots.ts'
 export interface LocalOptions extends ExecutorOptions {
   /** Shows slow steps, such as making a snapshot. */
   readonly printLine?: (line: string) => void
-  /** Runs at the same time; absent: as usual for each backend. */
+  /** The number of concurrent runs; absent: the backend's default. */
   readonly jobs?: number | undefined
-  /** A run that takes longer is lost, ms; absent: far longer than usual for its backend. */
+  /** A run that takes longer counts as lost, ms; absent: the backend's generous default. */
   readonly deadlineMs?: number | undefined
   /** With an observer, every run takes place in a child process, which can be killed. */
   readonly observer?: RunObserver | undefined

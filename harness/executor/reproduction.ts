@@ -1,4 +1,4 @@
-/** The one way to find out how often a run shows a violation: for repeated tests, CI, the minimizer, campaigns and bisection. */
+/** Measures how often a run reproduces a violation. Repeated tests, CI, the minimizer, campaigns and bisection all use it. */
 import type { VerdictRecord } from '../../results/run.ts'
 import { LARGEST_SEED } from '../../results/run-parameters.ts'
 import type { Share } from '../../results/sequential-test.ts'
@@ -7,10 +7,10 @@ import { backends } from '../run/backends.ts'
 import type { Executor, Job, RunResult } from './executor.ts'
 
 /**
- * Whether a run shows an anomaly. It is absent only from a valid run: a system that is dead, or that crashes first,
- * cannot show it, whether it has the bug or not.
+ * Whether a run shows an anomaly. Only a valid run counts as evidence against it: a system that is down, or that crashes
+ * first, cannot show the anomaly even if it has the bug.
  * @param anomaly its type; undefined: any
- * @returns undefined if the run does not tell
+ * @returns undefined if the run is inconclusive
  */
 export const reproduces = (
   { outcome, anomalies }: Pick<VerdictRecord, 'outcome' | 'anomalies'>,
@@ -20,19 +20,19 @@ export const reproduces = (
   return outcome === 'valid' ? false : undefined
 }
 
-/** `runs` counts only those that tell whether the anomaly is there. */
+/** `runs` counts only conclusive runs. */
 export interface Reproduction extends Share {
-  /** The other runs. */
+  /** The number of inconclusive runs. */
   readonly unjudged: number
 }
 
 export interface ReproductionOptions {
   readonly executor: Pick<Executor, 'run' | 'backlog'>
-  /** Made when they are needed; may be endless. All are for one backend. */
+  /** Consumed lazily; may be endless. All jobs must use the same backend. */
   readonly jobs: Iterable<Job>
   /** The type of the anomaly; absent: any. */
   readonly anomaly?: string | undefined
-  /** Asked before each run. Runs that are in progress still end, and count. */
+  /** Called before each run. Runs that are already in progress still finish and count. */
   readonly isEnough?: (soFar: Reproduction) => boolean
   readonly onResult?: (result: RunResult, job: Job) => void
   readonly signal: AbortSignal
@@ -74,6 +74,6 @@ export const withSeeds = function* (job: Job, count: number, offset = 0): Genera
     yield { ...job, spec: { ...job.spec, seed: (job.spec.seed + nth) % (LARGEST_SEED + 1) } }
 }
 
-/** Repetitions of a job that may go differently. On a deterministic backend, that takes other seeds. */
+/** Repetitions of a job. On a deterministic backend they use other seeds, because the same seed gives the same run. */
 export const repetitionsOf = (job: Job, count: number): Iterable<Job> =>
   backends[job.spec.cluster].isDeterministic ? withSeeds(job, count, 1) : Array(count).fill(job)

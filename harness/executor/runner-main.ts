@@ -36,7 +36,7 @@ let current: { readonly job: Job; readonly interrupt: AbortController } | undefi
 const send = (message: FromRunner): Promise<unknown> =>
   new Promise((sent) => process.send!(message, sent))
 
-/** Passes progress to the parent's observer. Operations are too many for that. */
+/** Forwards progress to the parent's observer, except client operations, which are too frequent. */
 const progress: RunProgress = {
   printLine: (line) => void send({ line }),
   handleEvent: (event) => void (event.process === 'nemesis' && send({ event })),

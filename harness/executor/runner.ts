@@ -1,4 +1,4 @@
-/** The parent's end of a child process that executes jobs. Unlike a thread, it can be killed with all that it started. */
+/** The parent's handle on a child process that executes jobs. Unlike a thread, a process can be killed with its children. */
 import type { ChildProcess } from 'node:child_process'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import { duration } from '../../results/report/text.ts'
@@ -25,7 +25,7 @@ export interface RunnerOptions {
 }
 
 export class Runner {
-  /** Whether it takes another job. */
+  /** Whether the process can take another job. */
   isUsable = true
   /** Whether it ended in the middle of a run, and so may have left containers. */
   hasCrashed = false
@@ -89,7 +89,7 @@ export class Runner {
       const message = `the process of the run ended early (${ending})`
       return failedResult(job, cause ?? { code: 'run-lost', message }, tookMs)
     }
-    // A violation that the run had shown until its deadline still counts.
+    // A violation found before the deadline still counts.
     const isLost = cause?.code === 'run-timeout' && ending.verdict.outcome === 'interrupted'
     return isLost ? failedResult(job, cause!, tookMs) : ending
   }

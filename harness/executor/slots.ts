@@ -5,7 +5,7 @@ export class Slots {
 
   constructor(private free: number) {}
 
-  /** Does the work as soon as so many slots are free, and no earlier work waits. */
+  /** Runs `work` as soon as `count` slots are free and no earlier work is waiting. */
   async use<T>(count: number, work: () => Promise<T>): Promise<T> {
     await new Promise<void>((start) => {
       this.waiting.push({ count, start })

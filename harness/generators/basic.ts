@@ -1,16 +1,16 @@
-/** The smallest generators: nothing, one call, calls from a state, several one after another. */
+/** Basic generators: the empty generator, single and repeated calls, calls computed from a state, and sequences. */
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
 
 const finished: Step<never> = { kind: 'done' }
 
-/** Does nothing, ever. */
+/** The empty generator: it emits no calls. */
 export const done: Generator<never> = { step: () => finished, update: () => done }
 
 /**
- * Calls made from a state: `next` returns a call and the state after it, or undefined when there are
- * no more. The thread that has waited longest performs each, at once.
+ * Generates calls from a state. `next` returns a call and the next state, or undefined to finish. Each call goes immediately
+ * to the thread that has been idle longest.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -29,7 +29,7 @@ export const iterate = <S, C extends Call>(
 export class Draws {
   constructor(public stream: Stream) {}
 
-  /** From `least` to `most`, both included. */
+  /** Draws an integer between `least` and `most`, inclusive. */
   int(least: number, most: number): number {
     const [drawn, rest] = this.stream.int(least, most)
     this.stream = rest
@@ -38,7 +38,7 @@ export class Draws {
 }
 
 /**
- * Calls without end, made from a state and random numbers: `next` returns a call and the state after it.
+ * Generates calls forever from a state and random numbers. `next` returns a call and the next state.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -59,7 +59,7 @@ export const iterateRandomly = <S, C extends Call>(
     return [call, [draws.stream, after]]
   })
 
-/** A class, as are the bounds: there is a new one for every call, and an instance makes no closures. */
+/** A class, like `Limit` and `TimeLimit`: every call creates a new generator, and an instance allocates no closures. */
 class Iterate<S, C extends Call> implements Generator<C> {
   constructor(
     private readonly state: S,
@@ -81,7 +81,7 @@ class Iterate<S, C extends Call> implements Generator<C> {
 }
 
 /**
- * The same call again and again.
+ * Repeats the same call forever.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -94,7 +94,7 @@ class Iterate<S, C extends Call> implements Generator<C> {
 export const repeat = <C extends Call>(call: C): Generator<C> => iterate(0, () => [call, 0])
 
 /**
- * One call, once.
+ * Emits a single call.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -107,7 +107,7 @@ export const once = <C extends Call>(call: C): Generator<C> =>
   iterate(false, (asked) => (asked ? undefined : [call, true]))
 
 /**
- * Each generator in turn, the next when the one before is done (its calls may still be open).
+ * Runs the generators in order. Each starts as soon as the previous one is done, even if calls are still in flight.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -121,7 +121,7 @@ export const once = <C extends Call>(call: C): Generator<C> =>
 export const sequence = <C extends Call>(...generators: readonly Generator<C>[]): Generator<C> => {
   const [first, ...rest] = generators
   if (first === undefined) return done
-  if (rest.length === 0) return first // no layer: endless chains stay flat
+  if (rest.length === 0) return first // No wrapper, so infinite chains do not nest ever deeper.
   return {
     step: (context) =>
       follow(
@@ -136,7 +136,7 @@ export const sequence = <C extends Call>(...generators: readonly Generator<C>[])
   }
 }
 
-/** A child's step as the step of the combinator around it. */
+/** Turns a child generator's step into its parent's step, by wrapping the next generator with `around`. */
 export const follow = <C extends Call>(
   step: Step<C>,
   around: (next: Generator<C>) => Generator<C>,
@@ -148,7 +148,7 @@ export const follow = <C extends Call>(
       ? called(step, step.at, around(step.next))
       : { ...step, next: around(step.next) }
 
-/** A call at another time and with another successor; a spread would cost more than all the rest. */
+/** Copies a call step with a new time and next generator. An object spread would dominate the cost of a step. */
 export const called = <C extends Call>(
   { call, thread }: Step<C> & { readonly kind: 'call' },
   at: number,
@@ -156,8 +156,8 @@ export const called = <C extends Call>(
 ): Step<C> => ({ kind: 'call', call, at, thread, next })
 
 /**
- * The sooner of two steps: a call before any pending, an earlier call before a later one; the first
- * where they tie. Two pendings wake at the earlier time; `done` loses to everything.
+ * Returns the step that should happen first. A call beats a pending step, which beats `done`. Between two calls or two
+ * pending steps, the earlier time wins. Ties go to `a`.
  */
 export const sooner = <C extends Call>(a: Step<C>, b: Step<C>): Step<C> => {
   if (a.kind === 'done') return b

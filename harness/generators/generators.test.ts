@@ -29,8 +29,8 @@ const named = (history: History, type = 'invoke') =>
   [...history].filter((event) => event.type === type).map(({ f }) => f)
 const invocations = (history: History) => [...history].filter(({ type }) => type === 'invoke')
 
-describe('how many and in what order', () => {
-  test('once, limit, sequence and done do what they say', async () => {
+describe('number and order of calls', () => {
+  test('sequence emits the calls of once, limit and done in order', async () => {
     const generator = sequence<Call>(
       once(call('a')),
       limit(2, repeat(call('b'))),
@@ -40,7 +40,7 @@ describe('how many and in what order', () => {
     expect(named(await simulate({ generator }))).toEqual(['a', 'b', 'b', 'c'])
   })
 
-  test('iterate carries its state and ends when there is no more', async () => {
+  test('iterate passes its state along and ends when next returns undefined', async () => {
     const generator = iterate(0, (n): readonly [Call, number] | undefined =>
       n === 3 ? undefined : [{ f: 'add', value: n }, n + 1],
     )
@@ -48,18 +48,18 @@ describe('how many and in what order', () => {
     expect(invocations(history).map(({ value }) => value)).toEqual([0, 1, 2])
   })
 
-  test('a script counts time from its start, also when its first call is due later', async () => {
+  test('a script counts time from its start, even if its first call is due later', async () => {
     const calls = [300, 500].map((ms) => ({ thread: 0, at: milliseconds(ms), call: call('a') }))
     const history = await simulate({ generator: timeLimit(seconds(1), script(calls)) })
     expect(invocations(history).map(({ time }) => time)).toEqual([3e8, 5e8])
   })
 
-  test('later waits and then does what its generator does', async () => {
+  test('later delays the calls of its generator', async () => {
     const history = await simulate({ generator: later(seconds(2), limit(2, repeat(call('a')))) })
     expect(invocations(history).map(({ time }) => time >= 2e9)).toEqual([true, true])
   })
 
-  test('a phase begins when every call of the one before has completed', async () => {
+  test('a phase begins only after every call of the previous phase has completed', async () => {
     const history = await simulate({
       threads: 4,
       generator: phases(limit(4, repeat(call('write'))), limit(4, repeat(call('read')))),
@@ -71,7 +71,7 @@ describe('how many and in what order', () => {
     expect(writes.every(({ index }) => index < firstRead.index)).toBe(true)
   })
 
-  test('an endless chain of keys does not grow: 20,000 keys', async () => {
+  test('perKey works through 20,000 keys without overflowing the stack', async () => {
     const generator = limit(
       20_000,
       perKey(2, () => once(call('read'))),
@@ -91,7 +91,7 @@ describe('time', () => {
     expect(last).toBeLessThan(2000 * 5 * 1.05)
   })
 
-  test('after a stall stagger catches up by ten intervals at the most', async () => {
+  test('after a long stall, stagger emits only a short burst of calls', async () => {
     const history = await simulate({
       threads: 1,
       timeoutMs: 10_000,
@@ -115,8 +115,8 @@ describe('time', () => {
   })
 })
 
-describe('who does what', () => {
-  test('reserved threads do only their own work', async () => {
+describe('assignment of calls to threads', () => {
+  test('reserve runs each generator only on its own threads', async () => {
     const history = await simulate({
       threads: 5,
       generator: limit(200, reserve([[2, repeat(call('write'))]], repeat(call('read')))),
@@ -125,7 +125,7 @@ describe('who does what', () => {
       expect(f).toBe((process as number) < 2 ? 'write' : 'read')
   })
 
-  test('each thread gets a copy of its own', async () => {
+  test('eachThread gives every thread its own copy of the generator', async () => {
     const history = await simulate({
       threads: 4,
       generator: eachThread(sequence(once(call('a')), once(call('b')))),
@@ -141,7 +141,7 @@ describe('who does what', () => {
     ])
   })
 
-  test('until ok: each thread tries until its own call is ok', async () => {
+  test('untilOk retries on each thread until that thread gets an ok', async () => {
     const history = await simulate({
       threads: 2,
       safe: ['read'],
@@ -154,7 +154,7 @@ describe('who does what', () => {
 })
 
 describe('keys', () => {
-  test('a key has no more threads than it may, and its operations stay together', async () => {
+  test('perKey never uses more than the given number of threads on one key', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 1, max: 12 }),
@@ -195,7 +195,7 @@ describe('keys', () => {
 })
 
 describe('mix', () => {
-  test('picks every generator about as often', async () => {
+  test('picks all generators about equally often', async () => {
     const generator = limit(
       3000,
       mix(
@@ -208,7 +208,7 @@ describe('mix', () => {
       expect(names.filter((name) => name === f).length).toBeGreaterThan(900)
   })
 
-  test('one that is done leaves, one that has to wait gives way', async () => {
+  test('drops a finished generator and skips a waiting one', async () => {
     const waiting = stagger(seconds(100), stream(1), repeat(call('slow')), seconds(50))
     const generator = timeLimit(
       seconds(10),
@@ -240,11 +240,11 @@ test('the same seed gives the same history', async () => {
   expect([...(await make())]).toEqual([...(await make())])
 })
 
-describe('until all agree', () => {
+describe('untilAgreed', () => {
   const reads = async (caughtUpAt: number, withinMs: number) => {
     const withinNs = milliseconds(withinMs)
     const generator = untilAgreed({ reads: [call('read')], seen: String, withinNs })
-    // The third replica answers with what it had before, for so many reads.
+    // The third replica returns a stale value until `caughtUpAt` reads have been made in total.
     const invoke = (_: Call, client: number, nth: number) => ({
       afterMs: 10,
       value: client === 2 && nth < caughtUpAt ? 'old' : 'new',
@@ -262,7 +262,7 @@ describe('until all agree', () => {
     expect(again.map(({ time }) => Math.floor(time / 1e8))).toEqual([0, 0, 0, 2, 2, 2, 5, 5, 5])
   })
 
-  /** Rounds of three threads that agree with each other, but lack so many updates in each round. */
+  /** Counts the rounds when three threads agree with each other but miss `missing[n]` updates in round n. */
   const countRounds = async (missing: readonly number[], isLateWrong = false) => {
     const generator = untilAgreed({
       reads: [call('read')],
@@ -278,7 +278,7 @@ describe('until all agree', () => {
     return invocations(await simulate({ generator, invoke })).length / 3
   }
 
-  test('replicas that agree but lack an update are read until it arrives or the time is over', async () => {
+  test('replicas that agree but miss an update are read until it arrives or the settling time ends', async () => {
     expect(await countRounds([2, 2, 0])).toBe(3)
     expect(await countRounds([2])).toBe(5)
   })
@@ -288,7 +288,7 @@ describe('until all agree', () => {
     expect(await countRounds([2], true)).toBe(2)
   })
 
-  test('replicas that differ for good are read until the time is over', async () => {
+  test('replicas that never converge are read until the settling time ends', async () => {
     expect(await reads(Number.POSITIVE_INFINITY, 700)).toHaveLength(12)
   })
 })

@@ -1,4 +1,4 @@
-/** The generators that built-in workloads are made of. `library/generators/` exports those for users. */
+/** The generators used by built-in workloads. `library/generators/` exports the public ones. */
 
 export { milliseconds } from '../clock.ts'
 export type { Stream } from '../plugin/random.ts'

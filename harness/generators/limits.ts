@@ -1,11 +1,11 @@
-/** Limits the number of calls, their time and their rate, and delays them. */
+/** Generators that delay calls or limit their number, duration or rate. */
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
 import { called, done, follow } from './basic.ts'
 
 /**
- * Waits for `ns` nanoseconds from the moment at which it is first asked, then does what `generator` does.
+ * Delays `generator` by `ns` nanoseconds, counted from the first step.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -33,7 +33,7 @@ const from = <C extends Call>(begin: number, generator: Generator<C>): Generator
 })
 
 /**
- * At most `count` calls, over all threads.
+ * Emits at most `count` calls from `generator`, counted across all threads.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -64,7 +64,7 @@ class Limit<C extends Call> implements Generator<C> {
 }
 
 /**
- * Ends `generator` after `ns` nanoseconds, counted from the moment at which it is first asked. Open calls go on.
+ * Ends `generator` after `ns` nanoseconds, counted from the first step. Calls in flight are not interrupted.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -81,7 +81,7 @@ class TimeLimit<C extends Call> implements Generator<C> {
   constructor(
     private readonly ns: number,
     private readonly generator: Generator<C>,
-    /** Unknown until it is asked first. */
+    /** Undefined until the first step. */
     private readonly end: number | undefined,
   ) {}
 
@@ -105,13 +105,13 @@ class TimeLimit<C extends Call> implements Generator<C> {
   }
 }
 
-/** How far behind its own timetable `stagger` may catch up, in mean intervals. */
+/** The largest backlog that `stagger` makes up for, in mean intervals. */
 const CATCH_UP = 10
 
 /**
- * Calls at a mean interval of `ns`, the intervals drawn uniformly from [0, 2·ns], over all threads. The
- * timetable runs on while threads are late, so that the rate holds on average, but for at most ten
- * intervals: after a pause there is no burst.
+ * Spaces calls `ns` nanoseconds apart on average, across all threads. Each interval is drawn uniformly from [0, 2·ns]. If
+ * busy threads delay a call, later calls catch up to maintain the mean rate. The backlog is capped at ten intervals, so a
+ * long stall is not followed by a long burst.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'

@@ -1,12 +1,12 @@
-/** A random choice among generators for every call. */
+/** Mixes several generators at random. */
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import type { Stream } from '../plugin/random.ts'
 import { follow, sooner } from './basic.ts'
 
 /**
- * Picks a generator for every call, each with the same chance (give one twice for a double chance).
- * One that is done leaves the mix; one that has nothing to do now gives way to the others.
+ * Picks a generator uniformly at random for every call; list a generator twice to double its weight. Finished generators are
+ * dropped. If the chosen generator has no call ready, the others are tried.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'

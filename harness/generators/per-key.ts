@@ -1,7 +1,7 @@
 /**
- * Independent keys: the threads form groups of a bounded size, each group works on one key with a
- * generator of its own and moves on to a fresh key when that is done. Checking cost grows fast with
- * the operations and threads on one key, so a long run is many short histories (Jepsen's `independent`).
+ * Independent keys, like Jepsen's `independent`. The cost of checking grows quickly with the number of operations and
+ * threads on a key, so a long run is split into many short histories. The threads form groups of bounded size. Each group
+ * runs its own generator on one key, and moves to a fresh key when that generator is done.
  */
 import type { Call, Key } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
@@ -9,8 +9,8 @@ import { sequence } from './basic.ts'
 import { share, synchronize } from './threads.ts'
 
 /**
- * `make(key)` is the generator for one key; its calls carry the key. Group g of G works on the keys
- * g, g+G, g+2G, …, each when every call on the one before has completed. Never done by itself.
+ * Runs the generator `make(key)` for each key, and adds the key to its calls. With G groups of threads, group g works on
+ * keys g, g+G, g+2G, …, and starts a key only after all calls on the previous key have completed. It never ends by itself.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -45,7 +45,7 @@ const grouped = (threads: readonly number[], size: number): readonly (readonly n
     threads.slice(group * size, (group + 1) * size),
   )
 
-/** One key after another, for ever; made when it is needed. */
+/** Works through the keys `key`, `key + stride`, … forever, creating each generator lazily. */
 const keysFrom = <C extends Call>(
   key: number,
   stride: number,

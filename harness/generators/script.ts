@@ -1,26 +1,23 @@
-/** Exactly these calls, each on its thread and at its time: how a recorded run is made again, or a part of it. */
+/** Emits a fixed list of calls, each on a given thread at a given time. Used to replay all or part of a recorded run. */
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { Generator, Step } from '../plugin/generator.ts'
 
 /** One call of a script. */
 export interface ScriptedCall<C extends Call = Call> {
   readonly thread: number
-  /** ns after the generator was first asked. */
+  /** Nanoseconds after the generator's first step. */
   readonly at: number
   readonly call: C
 }
 
-/**
- * The calls in the order of their times. One whose thread is still busy is made when the thread is free. Done
- * when all are made.
- */
+/** Emits the calls, which must be sorted by time. A call whose thread is busy waits until that thread is free. */
 export const script = <C extends Call>(
   calls: readonly ScriptedCall<C>[],
   start?: number,
 ): Generator<C> => ({
   step(context): Step<C> {
     if (calls.length === 0) return { kind: 'done' }
-    // Time counts from here, also when the first call is not due yet and this is asked again.
+    // Fix the start time now. Otherwise it would move on every step until the first call is due.
     if (start === undefined)
       return { kind: 'pending', until: context.time, next: script(calls, context.time) }
     const place = calls.findIndex(({ thread }) => context.free.includes(thread))

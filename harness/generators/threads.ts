@@ -1,9 +1,9 @@
-/** Assigns work to threads: phases over all of them, reserved ranges, a copy for each. */
+/** Generators that coordinate threads: barriers, phases, reserved thread ranges and per-thread copies. */
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
 import { done, follow, sooner } from './basic.ts'
 
-/** Starts when every thread is free: no call of before is still open. */
+/** A barrier: starts `generator` once all threads are free, so that no earlier call is still in flight. */
 export const synchronize = <C extends Call>(generator: Generator<C>): Generator<C> => ({
   step(context): Step<C> {
     if (context.free.length < context.threads.length) return { kind: 'pending', next: this }
@@ -16,7 +16,7 @@ export const synchronize = <C extends Call>(generator: Generator<C>): Generator<
 })
 
 /**
- * Each generator in turn; every call of one has completed before the next begins.
+ * Runs the generators in order. All calls of one phase complete before the next phase begins.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -52,8 +52,8 @@ interface Share<C extends Call> {
 }
 
 /**
- * Dedicates threads: the first `count` to the first generator, and so on; the rest to `otherwise`. Slow
- * calls of one cannot starve another.
+ * Reserves the first `count` threads for the first generator, the next range for the second, and so on. The remaining
+ * threads run `otherwise`. One generator's slow calls therefore cannot starve another.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -85,7 +85,7 @@ export const reserve = <C extends Call>(
 })
 
 /**
- * A copy of the generator for every thread.
+ * Gives every thread its own copy of `generator`.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -103,7 +103,7 @@ export const eachThread = <C extends Call>(generator: Generator<C>): Generator<C
   },
 })
 
-/** Several generators side by side, each on threads of its own; done when all are. */
+/** Runs several generators concurrently, each on its own threads. Ends when all of them are done. */
 export const share = <C extends Call>(
   shares: readonly Share<C>[],
   owners: ReadonlyMap<number, number> = new Map(
@@ -121,7 +121,7 @@ export const share = <C extends Call>(
   },
 })
 
-/** Asks the owners of the threads that have waited longest first: mostly the first can go at once. */
+/** Steps the generator of the longest-idle thread first. It usually has a call ready, so the others can be skipped. */
 const stepShared = <C extends Call>(
   shares: readonly Share<C>[],
   owners: ReadonlyMap<number, number>,

@@ -32,13 +32,13 @@ const writes = (transactions: readonly (readonly Operation[])[]): readonly Opera
   transactions.flat().filter(([f]) => f === 'w')
 
 describe('transactions', () => {
-  test('have as many operations as asked for, half of them reads', async () => {
+  test('have 1 to txn-length operations, about half of them reads', async () => {
     const all = await run({})
     expect(new Set(all.map(({ length }) => length))).toEqual(new Set([1, 2, 3, 4]))
     expect(writes(all).length / all.flat().length).toBeCloseTo(0.5, 1)
   })
 
-  test('write 1, 2, 3 … to a key, and take a fresh key when that is enough', async () => {
+  test('write 1, 2, 3 … to each key, and move to a fresh key after at most writes-per-key writes', async () => {
     const all = writes(await run({}))
     const keys = new Set(all.map(([, key]) => key))
     expect(keys.size).toBeGreaterThan(100)
@@ -49,7 +49,7 @@ describe('transactions', () => {
     }
   })
 
-  test('choose all keys alike, or each twice as often as the one before it', async () => {
+  test('choose keys uniformly or exponentially, according to key-choice', async () => {
     const shares = async (choice: 'uniform' | 'exponential') => {
       const all = (await run({ 'key-choice': choice, 'writes-per-key': 100000 })).flat()
       return [0, 1, 2, 3].map((key) => all.filter((one) => one[1] === key).length / all.length)

@@ -1,7 +1,11 @@
 /**
- * Transactions of a few reads and writes on a few live keys, as Elle's generator makes them (`elle.txn/wr-txns`; Kingsbury &
- * Alvaro, VLDB 2020). What is written to a key are 1, 2, 3, …: each once, so that a read names its write. A key that was written
- * often enough gives way to a fresh one: short version orders are cheap to read and to judge.
+ * Generates short read/write transactions over a small pool of active keys, like Elle's generator (`elle.txn/wr-txns`;
+ * Kingsbury & Alvaro, VLDB 2020).
+ *
+ * The values written to each key are 1, 2, 3, …, so every read identifies the write that it observed. After `writesPerKey`
+ * writes, a fresh key replaces the old one, because short version orders are cheap to read and to check.
+ *
+ * Example: with active keys [0, 1] and two writes per key, writing 1 and then 2 to key 0 changes the active keys to [2, 1].
  */
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { Generator } from '../plugin/generator.ts'
@@ -18,21 +22,21 @@ export interface TransactionCall<O> extends Call {
 export interface TransactionHabits {
   /** How many keys are in use at a time. */
   readonly keys: number
-  /** How often a key is written before a fresh one takes its place. */
+  /** How many writes a key receives before a fresh key replaces it. */
   readonly writesPerKey: number
-  /** The fewest and the most operations of a transaction. */
+  /** The minimum and maximum number of operations in a transaction. */
   readonly length: readonly [least: number, most: number]
-  /** All live keys alike, or each twice as often as the one before it. */
+  /** The distribution over active keys: uniform, or each key twice as likely as the previous one. */
   readonly choice: 'uniform' | 'exponential'
 }
 
-/** The operations of a data type. */
+/** Constructors for the read and write operations of a data type. */
 export interface TransactionalType<O> {
   readonly read: (key: number) => O
   readonly write: (key: number, value: number) => O
 }
 
-/** The habits as options of a workload. */
+/** The workload options that configure the transaction generator. */
 export const transactionOptions = {
   keys: {
     type: 'integer',
@@ -66,7 +70,7 @@ export const transactionOptions = {
   },
 } as const satisfies Options
 
-/** The habits that values of these options stand for. */
+/** Converts the values of `transactionOptions` to the generator's settings. */
 export const transactionHabits = (
   options: OptionValues<typeof transactionOptions>,
 ): TransactionHabits => ({
@@ -76,10 +80,10 @@ export const transactionHabits = (
   choice: options['key-choice'],
 })
 
-/** Of more live keys only so many are drawn: the others would have a chance of less than one in 2^30. */
+/** The exponential distribution uses at most this many keys. With more, the rarest would have a probability below 2^-30. */
 const MOST_DRAWN = 30
 
-/** Transactions without end, half of their operations reads. */
+/** Generates transactions forever. Each operation is a read with probability 1/2. */
 export const transactions = <O>(
   chance: Stream,
   habits: TransactionHabits,
@@ -99,7 +103,7 @@ export const transactions = <O>(
 
 interface State {
   readonly live: readonly LiveKey[]
-  /** The next key that nobody has used. */
+  /** The next unused key. */
   readonly fresh: number
 }
 
@@ -128,6 +132,6 @@ const drawOperation = <O>(
   return [write(key, written + 1), { live: live.with(at, next), fresh: worn ? fresh + 1 : fresh }]
 }
 
-/** A place, each with twice the chance of the one before it. */
+/** Draws an index below `places`. Each index is twice as likely as the previous one. */
 const drawDoubling = (draws: Draws, places: number): number =>
   31 - Math.clz32(draws.int(1, 2 ** Math.min(places, MOST_DRAWN) - 1))

@@ -1,4 +1,4 @@
-/** Final reads. They are repeated until all threads see the same and nothing is missing, because late is not lost. */
+/** Final reads. They repeat until all threads agree and no update is missing, so a late update is not reported as lost. */
 import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
 import { milliseconds } from '../clock.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
@@ -7,8 +7,8 @@ import { later, limit, timeLimit } from './limits.ts'
 import { eachThread } from './threads.ts'
 
 /**
- * Calls from `generator` until one of its own completes ok. Only the threads that made its calls are
- * watched, so an ok of somebody else's operation does not end it.
+ * Emits calls from `generator` until one of them completes with `ok`. Only the threads running its calls are watched, so an
+ * `ok` for an operation of another generator does not end it.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -40,9 +40,9 @@ export const untilOk = <C extends Call>(
   },
 })
 
-/** How often a thread tries one read. */
+/** Maximum attempts per thread for each read. */
 const TRIES = 10
-/** How long replicas that differ have before they are read again. */
+/** How long replicas get to converge before they are read again. */
 const PAUSE_NS = milliseconds(250)
 
 /**
@@ -59,20 +59,20 @@ const PAUSE_NS = milliseconds(250)
 export const readByAll = <C extends Call>(reads: readonly C[]): Generator<C> =>
   eachThread(sequence(...reads.map((read) => untilOk(limit(TRIES, repeat(read))))))
 
-/** How long the reads of many keys may take: a node that answers none of them must not hold up the end for each. */
+/** Time limit for reading all keys. Without it, an unresponsive node would delay the end of the run once per key. */
 const KEYS_NS = milliseconds(30_000)
 
-/** The final reads of registers: every thread reads every key, as far as that takes no longer than half a minute. */
+/** Final reads for registers: every thread reads every key, within a total of 30 seconds. */
 export const readKeys = <C extends Call>(reads: readonly C[]): Generator<C> =>
   timeLimit(KEYS_NS, readByAll(reads))
 
 export interface Agreement<C extends Call> {
   readonly reads: readonly C[]
-  /** What a read saw, equal where the states are; undefined for a state that cannot be the final one. */
+  /** Maps a read's result to a string that is equal for equal states. Returns undefined if the state cannot be final. */
   readonly seen: (value: C['value']) => string | undefined
-  /** How many acknowledged updates a read lacks. Late is not lost: such a read is repeated. */
+  /** Counts the acknowledged updates missing from a read. They may only be late, so such a read is repeated. */
   readonly countMissing?: (value: C['value'], key: Key | undefined) => number
-  /** The settling time: how long the threads may disagree or lack updates, ns. */
+  /** The settling time: how long the threads may disagree or miss updates, in nanoseconds. */
   readonly withinNs: number
   /**
    * The promise forbids late updates. A missing one is then a violation anyway, and reads are repeated only while
@@ -83,13 +83,14 @@ export interface Agreement<C extends Call> {
   readonly readRound?: (reads: readonly C[]) => Generator<C>
 }
 
-/** A text for numbers in any order. */
+/** Returns a string that identifies the numbers regardless of their order. */
 export const unordered = (numbers: readonly number[]): string =>
   Float64Array.from(numbers).sort().join()
 
 /**
- * Rounds of reads, until the threads agree about every key and lack no update. Each round reads the keys that the
- * previous one left open. The last round begins after the settling time.
+ * Reads in rounds until the threads agree on every key and no update is missing. After the first round, only the keys with
+ * conflicting or incomplete results are read again. If they never converge, the last round is the first one that begins
+ * after the settling time.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -111,18 +112,18 @@ export const untilAgreed = <C extends Call>(agreement: Agreement<C>): Generator<
     end: undefined,
   })
 
-/** What the reads of one key have shown in a round. */
+/** The combined results for one key in one round. */
 interface Answers {
   /** Undefined once two reads differ. */
   readonly state: string | undefined
-  /** The most updates that a read lacked. */
+  /** The largest number of updates missing from any one read. */
   readonly missing: number
 }
 
 interface Round<C extends Call> {
   readonly reads: Generator<C>
   readonly answers: ReadonlyMap<Key | undefined, Answers>
-  /** The updates that were missing in the previous round. */
+  /** How many updates were missing in the previous round. */
   readonly missingBefore: number
   readonly isLast: boolean
   /** When the settling time is over; unknown until the first step. */
@@ -175,7 +176,7 @@ class Rounds<C extends Call> implements Generator<C> {
   }
 }
 
-/** Reads each key, on any thread, until it has reached its final state or the time is over. */
+/** Reads each key, on any thread, until `isSettled` accepts its value or `withinNs` has passed. */
 export const untilSettled = <C extends Call>(
   reads: readonly C[],
   isSettled: (value: C['value']) => boolean,

@@ -11,10 +11,10 @@ import type { System } from '../plugin/system.ts'
 import type { ResolvedSystem } from '../user-systems/resolve.ts'
 
 /**
- * What faults can use with this system on this backend.
- * @param faults those that the user has named, which may be unusual ones
- * @param ofWorkers the abilities of a queue's workers, which count instead of this machine's
- * @throws EnvironmentError if this machine cannot inject a named fault
+ * The abilities that faults can use with this system on this backend.
+ * @param faults the faults that the user has named; if given, rarely used abilities count too
+ * @param ofWorkers the abilities of a queue's workers, which replace those of this host
+ * @throws EnvironmentError if this host cannot inject a named fault
  */
 export const findAbilities = async (
   { system, cluster: own, catalog }: ResolvedSystem,

@@ -14,7 +14,7 @@ export interface AimRequest {
   readonly topology: Topology
   /** All episodes end before this time, s. */
   readonly timeLimitS: number
-  /** Whether a storm chooses all faults equally often. Otherwise the faults that found most bugs come more often. */
+  /** Whether faults are chosen uniformly. Otherwise they are weighted in favour of those that have found the most bugs. */
   readonly areFaultsEven: boolean
   /** Length of a storm's faults and of the pauses between them, s; absent: that of simulated runs. */
   readonly stormS?: { readonly from: number; readonly to: number }
@@ -32,12 +32,12 @@ interface Span {
 const STALL = 'disk-stall'
 const POWER_FAILURE = 'lose-unsynced'
 
-/** Draws episodes that are aimed at certain nodes, one after the other. */
+/** Builds a schedule from episodes that target chosen nodes. */
 class Aim {
   readonly episodes: PlannedEpisode[] = []
   /** Faults that stop nodes. */
   readonly blows: readonly string[]
-  /** Faults that leave a node running: of its links, its disk, or its clock. */
+  /** Faults that leave a node running, in groups: link faults, disk faults, and clock or resource faults. */
   private readonly troubles: readonly (readonly string[])[]
 
   constructor(
@@ -54,7 +54,10 @@ class Aim {
     this.troubles = groups.filter(({ length }) => length > 0)
   }
 
-  /** Adds trouble, and returns the faults to follow it: a power failure takes much only while the disk is slow. */
+  /**
+   * Adds a fault that leaves the node running, and returns the node faults that may follow it. After a disk fault it prefers
+   * a power failure, which loses much data only while the disk is slow.
+   */
   addTrouble(from: number, lengthS: number, victims: Json): readonly string[] {
     if (this.troubles.length === 0) return this.blows
     const group = this.chance.pick(this.troubles)
@@ -63,7 +66,7 @@ class Aim {
     return takesData && this.chance.int(1, 3) > 1 ? [POWER_FAILURE] : this.blows
   }
 
-  /** A log-uniform duration, s. The span is that of simulations. */
+  /** Draws a log-uniform duration, s. The range is given for simulations, and is scaled for other backends. */
   drawS({ from, to }: Span): number {
     const { stormS = STORM_S } = this.request
     const [least, most] = [Math.max(from, stormS.from), (to * stormS.to) / STORM_S.to]
@@ -93,10 +96,10 @@ class Aim {
     const weightOf = (name: string): number => (isEven ? 1 : (faults.get(name)!.weight ?? 1))
     const fault = this.chance.pick(some.flatMap((name) => Array<string>(weightOf(name)).fill(name)))
     const { plan, refuses, needs } = faults.get(fault)!
-    // The first episodes of a fault are the usual ones.
+    // A fault's first plans are its most typical ones.
     const nth = this.chance.int(0, 5)
     const drawn = plan(topology, this.chance.fork(`${fault}/${this.episodes.length}`), nth)
-    // Damage to files stays: on one node after another, it would reach a majority.
+    // File damage is permanent: if it moved from node to node, it would reach a majority.
     const aimed = needs.includes('files') ? drawn : aimAt(drawn, victims)
     const isPossible = refuses?.(aimed, topology) === undefined
     this.addPlanned(fault, from, lengthS, isPossible ? aimed : drawn)
@@ -107,7 +110,7 @@ class Aim {
   }
 }
 
-/** Of a strike in simulations: how long the node is in trouble, each blow, and the pauses around blows and strikes; s. */
+/** Timing of a simulated strike, s: the link, disk or clock fault, each node stop, and the gaps between them. */
 const TROUBLE_S = { from: 0.2, to: 2 }
 const BLOW_S = { from: 0.03, to: 0.6 }
 const GAP_S = { from: 0.03, to: 1 }
@@ -115,8 +118,10 @@ const GAP_S = { from: 0.03, to: 1 }
 const MOST_BLOWS = 3
 
 /**
- * Strikes one node after the other: its links, disk or clock are in trouble, and meanwhile or soon after nodes stop, mostly
- * that one. Many mistakes show only if a node fails while the others do not have what it has, or the other way round.
+ * Strikes one node after another. The node gets a link, disk or clock fault, and during it or soon after, one to three
+ * faults stop a node, usually the same one. For example, n2 loses packets and is then killed.
+ *
+ * Many bugs appear only if a node fails while it is ahead of the others or behind them.
  */
 export const drawStrikes = (request: AimRequest): Schedule => {
   const { topology, timeLimitS, random } = request
@@ -140,11 +145,11 @@ export const drawStrikes = (request: AimRequest): Schedule => {
   return aim.schedule
 }
 
-/** Of a relay in simulations: how long each minority is away, s, and how long before or after its return another node stops. */
+/** Timing of a simulated relay, s: how long each minority is unavailable, and how close to its return another node stops. */
 const AWAY_S = { from: 0.1, to: 2 }
 const AROUND_S = 0.3
 
-/** Plans for faults that keep nodes from taking part, and leave them their data. */
+/** Plans for faults that make nodes unavailable without destroying their data. */
 const AWAY: Readonly<Record<string, (targets: readonly string[]) => Json>> = {
   partition: (targets) => ({ shape: 'isolate', targets }),
   pause: (targets) => ({ targets }),
@@ -152,9 +157,11 @@ const AWAY: Readonly<Record<string, (targets: readonly string[]) => Json>> = {
 }
 
 /**
- * A minority is away, and the others go on without it. Then it is back and another minority is away, and around that moment
- * a node stops that belongs to both quorums. The second quorum may lack what the first one acknowledged: the mistakes in
- * question are those that quorums which intersect should rule out.
+ * Tests quorum intersection. A minority is unavailable while the others carry on. Then it returns and another minority
+ * becomes unavailable, and at about that moment a node in both quorums often stops.
+ *
+ * For example, n1 is isolated while n2 and n3 acknowledge a write. Then n1 returns, n3 is isolated, and n2 loses power. If
+ * n2 had not synced the write, the new quorum of n1 and n2 does not have it.
  */
 export const drawRelays = (request: AimRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
@@ -174,7 +181,7 @@ export const drawRelays = (request: AimRequest): Schedule => {
     const isPrimary = topology.hasPrimaries && chance.int(0, 1) === 0
     const crossing = isPrimary ? 'primary' : [present[0] ?? away[0] ?? names[0]!]
     const change = at + awayS
-    // What it acknowledged may not be safe, or not have arrived, when it stops.
+    // A link or disk fault means that writes may be unreplicated or unsynced when the node stops.
     const isTroubled = chance.int(0, 1) === 0
     const blows = isTroubled ? aim.addTrouble(at, awayS + AROUND_S, crossing) : aim.blows
     const around = Math.max(0, change + AROUND_S * (2 * chance.float() - 1))
@@ -184,14 +191,14 @@ export const drawRelays = (request: AimRequest): Schedule => {
   return aim.schedule
 }
 
-/** Of a flicker in simulations: how long a node's links are down, and then up; s. */
+/** How long a node's links stay down, and then up, in a simulated flicker; s. */
 const FLICKER_S = { from: 0.03, to: 0.15 }
 const MOST_FLICKERS = 4
 
 /**
- * The links of a node fail a few times, too briefly for a timeout, so some of its messages are missing and later ones are not.
- * Often it stops before it can send them again; or all nodes restart, and the links fail while they find each other. This tests
- * retransmission, and the code that deals with gaps.
+ * Tests retransmission and the handling of gaps. A node's links fail a few times, too briefly for a timeout, so some of its
+ * messages are lost while later ones arrive. Often the node then stops before it can resend them. In some rounds all nodes
+ * restart first, so that the links fail while they reconnect.
  */
 export const drawFlickers = (request: AimRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
@@ -224,7 +231,7 @@ export const drawFlickers = (request: AimRequest): Schedule => {
   return aim.schedule
 }
 
-/** Nodes with one role that are enough for a quorum, or all. */
+/** Chooses the nodes to treat as replicas: all nodes, or those of one role that has at least three. */
 const drawReplicas = ({ members }: Topology, chance: Random): readonly string[] => {
   const roles = [...new Set(members.map(({ role }) => role))]
   const groups = roles.map((role) => members.filter((member) => member.role === role))

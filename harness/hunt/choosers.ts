@@ -18,7 +18,7 @@ export const chooseBySeed = (hunt: Hunt, firstSeed: number, catalog: Catalog): C
   return { next: () => drawRun(hunt, nextSeed(), catalog), learn: () => {} }
 }
 
-/** Earlier runs guide later ones: by their traits if runs are cheap, and by varying their faults if not. */
+/** Earlier runs guide later ones: simulated runs reuse their configuration, and slower runs mutate their schedule. */
 export const chooseGuided = (hunt: Hunt, firstSeed: number, catalog: Catalog): Chooser => {
   // A guide would avoid the similar runs that a program needs (`program-schedules.ts`).
   if (hasOwnSchedule(hunt) || hunt.cluster === 'programs')

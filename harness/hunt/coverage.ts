@@ -7,7 +7,7 @@ import type { Activity } from '../judge/activity.ts'
 import { faultsIn, messageKindOf } from '../judge/situations.ts'
 import { describeOutcomes } from './search.ts'
 
-/** One run, in so few fields that a hunt can keep thousands. */
+/** A summary of one run, small enough for a hunt to keep thousands. */
 export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
     Omit<Activity, 'situations' | 'calls'> {
@@ -22,7 +22,7 @@ export class Coverage {
   readonly runs: RunSummary[] = []
   /** Combinations of active faults and message types, each once. */
   readonly situations = new Set<string>()
-  /** The number of runs after which the last new situation appeared. */
+  /** The number of the last run that reached a new situation. */
   lastNew = 0
   /** The time until the end of the last run, ms. */
   tookMs = 0

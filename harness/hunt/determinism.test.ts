@@ -7,13 +7,13 @@ import { digestsOf } from '../testing/digests.ts'
 const SEEDS = 50
 const file = join(import.meta.dirname, '../testing/digests.ts')
 
-/** What another process makes of some of the seeds, which it plays after others than are played here. */
+/** The digests of some seeds, computed in another process, where each run follows different runs than it does here. */
 const elsewhere = async (...seeds: readonly [from: number, to: number, step: number]) => {
   const { stdout } = await execa('node', ['--import', 'tsx', file, ...seeds.map(String)])
   return JSON.parse(stdout) as Readonly<Record<number, string>>
 }
 
-test(`${SEEDS} seeds of all systems, and the same in two processes that share them`, async () => {
+test(`${SEEDS} seeds across all systems give the same runs when split between two other processes`, async () => {
   const [odd, even] = await Promise.all([elsewhere(1, SEEDS, 2), elsewhere(2, SEEDS, 2)])
   const here = await digestsOf(1, SEEDS, 1)
   expect(Object.keys(here)).toHaveLength(SEEDS)

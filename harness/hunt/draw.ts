@@ -1,6 +1,6 @@
 /**
- * A hunt is a specification with open fields. This draws them from a seed: nodes, clients, rate, workload, options and
- * faults. The same hunt and seed always give the same run.
+ * A hunt is a run specification with some fields left open. This file draws them from a seed: nodes, clients, rate,
+ * workload, options and faults. The same hunt and seed always give the same run.
  */
 import fc from 'fast-check'
 import { formatOption, type OptionValue } from '../../checkers/core/options.ts'
@@ -30,16 +30,16 @@ import {
   withoutConflicts,
 } from './schedules.ts'
 
-/** What the runs of a hunt have in common. `faults` are those that a run may draw; absent: all that are possible. */
+/** The parameters that all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults. */
 export interface Hunt
   extends SystemSpec,
     Partial<Omit<RunParameters, 'seed' | 'cluster'>>,
     Pick<RunSpec, 'cluster' | 'options'> {
-  /** The time with faults in each run, s. A quiet time follows, unless `quietTimeS` makes one part of it. */
+  /** The length of the fault phase, s. A quiet time is added to it, unless `quietTimeS` is set: then it includes that time. */
   readonly timeLimitS: number
   /** A file with the schedule of all runs. */
   readonly planFile?: string
-  /** What faults can use where the runs take place; absent: what the simulation has. */
+  /** The abilities that the backend offers to faults; absent: those of the simulation. */
   readonly abilities?: readonly string[]
 }
 
@@ -56,8 +56,8 @@ const OPERATION_TIMEOUT_MS = 2000
 const CONTAINER_STORM_S = { from: 0.5, to: 6 }
 
 /**
- * The faults that are possible for a system, in the simulation or in containers. A hunt changes versions only on request:
- * it would find the bugs of another version. Nor does it damage files that the system cannot restore from another node.
+ * The faults that a hunt may draw for a system. Version changes happen only on request, because they would find another
+ * version's bugs. File damage is left out if the system cannot restore the files from another node.
  */
 const possibleFaults = (
   { abilities: given, nodes }: Hunt,
@@ -76,7 +76,7 @@ const hasAll = (system: System, needs: readonly string[]): boolean =>
   !needs.some((need) => need === 'membership' || need === 'spare') ||
   system.membership !== undefined
 
-/** Whether parameters say how to make the schedule, as they do for one test. */
+/** Whether the user has specified the schedule with a plan, a template or a fault interval, as for a single test. */
 export const hasOwnSchedule = ({ planFile, template, faultIntervalS }: Hunt): boolean =>
   (planFile ?? template ?? faultIntervalS) !== undefined
 
@@ -110,7 +110,7 @@ export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord =
   )
 }
 
-/** @param faults those for a schedule in which faults take turns */
+/** @param faults the faults drawn for this run; overlapping schedules use all possible faults unless the user names some */
 const drawFaults = (
   hunt: Hunt,
   { nodes, faults, seed }: Pick<Configuration, 'nodes' | 'faults'> & { readonly seed: number },
@@ -121,9 +121,9 @@ const drawFaults = (
   const system = find('system', catalog.systems, hunt.system)
   const topology = topologyOf(system, nodes, hunt.systemVersion)
   const chance = random(seed).fork('hunt')
-  // Labels are part of what a seed means: under another one, old seeds draw other runs.
+  // Do not rename the label: existing seeds would then give different runs.
   const kind = drawScheduleKind(hunt, topology, chance.fork('weather'), catalog)
-  // These choose among all faults.
+  // Overlapping schedules choose their own faults from all possible ones.
   const all = hunt.faults === undefined && typeof kind === 'string' && kind !== 'turns'
   const possible = (all ? possibleFaults(hunt, system, catalog) : faults)
     .map((name) => [name, find('fault', catalog.faults, name)] as const)
@@ -165,16 +165,19 @@ const drawForProgram = (
   })
 }
 
-/** Other options may need another snapshot, so runs in the machine draw them only this often. */
+/** Different options may need a new snapshot, so this many consecutive runs in the virtual machine share their options. */
 const RUNS_A_SNAPSHOT = 16
 
-/** The machine prepares the cluster for all faults of the hunt, so that its runs share a snapshot. */
+/** The virtual machine prepares the cluster for all faults of the hunt, so that its runs can share a snapshot. */
 const listAllNeeds = (hunt: Hunt, catalog: Catalog): string[] =>
   (
     hunt.faults ?? possibleFaults(hunt, find('system', catalog.systems, hunt.system), catalog)
   ).flatMap((name) => find('fault', catalog.faults, name).needs)
 
-/** Leaves out episodes that conflict or need more than this machine has, and then also those that may wait for them. */
+/**
+ * Drops episodes that conflict or that this host cannot inject. If it cannot inject one, episodes with triggers are dropped
+ * too, because they may wait for that episode.
+ */
 const fitContainers = (
   schedule: Schedule,
   { abilities = [] }: Hunt,
@@ -192,8 +195,8 @@ const fitContainers = (
 }
 
 /**
- * Runs that are shorter and have fewer operations than this one, and so are easier to understand. Most have its workload and its
- * options, without which the anomaly may be impossible. Never ends.
+ * Generates an endless series of shorter runs with fewer operations, which are easier to understand. Two in three keep the
+ * workload and one in three also keeps the options, because the anomaly may depend on them.
  */
 export const drawSmallerRuns = function* (
   hunt: Hunt,
@@ -234,7 +237,7 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
     concurrency: fc.integer({ min: 3, max: 12 }),
     // Runs with many operations take ten times as long, and rarely find more.
     rate: fc.constantFrom(20, 20, 50, 50, 50, 100, 100, 100, 100, 300),
-    // Requests that meet at one node find other mistakes than those that meet between nodes.
+    // Concurrent requests to one node find different bugs than concurrent requests to different nodes.
     placement: fc.constantFrom('spread', 'spread', 'pairs', 'together'),
     workload: fc.constantFrom(...workloads),
     faults:
@@ -268,7 +271,7 @@ const drawOptions = (
   return { ...Object.fromEntries(drawn), ...options }
 }
 
-/** How often each kind is drawn; `template` stands for any of them. */
+/** The relative weight of each kind of schedule; `template` stands for any template. */
 const SCHEDULE_KINDS = {
   storm: 2,
   strikes: 3,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { FocusChooser } from './focus.ts'
 
-test('a fifth of the runs follow a late run that reached a new situation', () => {
+test('a fifth of the runs reuse the configuration of a late run that reached a new situation', () => {
   const chooser = new FocusChooser()
   const chooseMany = () =>
     Array.from({ length: 100 }, (_, seed) => chooser.choose(seed) ?? []).flat()

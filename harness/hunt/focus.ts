@@ -1,17 +1,18 @@
 /**
- * Guides a hunt in the simulation. The first runs are all random. After them, a run that still reaches a new situation has a
- * rare combination of workload, nodes and faults, so some of the following runs use this combination again.
+ * Guides a simulated hunt. The first runs are all random. A later run that still reaches a new situation (a message type
+ * during a fault) probably has a rare combination of workload, nodes and faults, so some of the following runs reuse that
+ * combination.
  */
 import { faultsIn, messageKindOf } from '../judge/situations.ts'
 import { random } from '../random.ts'
 import type { Hunt } from './draw.ts'
 
-/** What a run takes from an earlier one. Everything else is drawn from its own seed. */
+/** The parameters that a run inherits from an earlier run. Everything else is drawn from its own seed. */
 export type Focus = Required<Pick<Hunt, 'workload' | 'nodes' | 'faults'>>
 
-/** Nearly all of the first runs reach new situations, which says nothing about them. */
+/** Nearly all early runs reach new situations, so novelty counts only after this many runs. */
 const FIRST_RUNS = 50
-/** One of so many runs is focused. */
+/** One in this many runs is focused. */
 const ONE_IN = 5
 
 export class FocusChooser {

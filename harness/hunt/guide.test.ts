@@ -25,7 +25,7 @@ test('a hunt in containers draws only faults that the machine supports', () => {
   expect(new Set(runs.map(({ workload }) => workload)).size).toBeGreaterThan(3)
 })
 
-test('a hunt in the machine plays every workload before it repeats one, the usual one first', () => {
+test('a hunt in the VM runs every workload before it repeats one, the default first', () => {
   const guide = new Guide({ ...target, cluster: 'vm' }, catalog)
   const all = supportedWorkloads(catalog.systems.get('etcd')!, catalog)
   const played = all.map((_, seed) => guide.planNext(seed).workload)

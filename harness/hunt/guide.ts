@@ -1,7 +1,7 @@
 /**
- * Chooses the runs of a hunt in containers. Each takes half a minute, so half of them vary the faults of an earlier run in
- * which something new happened: an error, a warning in a log or a change of leader, during a combination of faults that had not
- * shown it.
+ * Chooses the runs of a hunt in containers, like a coverage-guided fuzzer. Each run takes half a minute, so every second run
+ * mutates the schedule of an earlier run that showed something new: an error, a log warning or a leader change that had not
+ * been seen under that combination of faults.
  */
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedEpisode } from '../../results/schedule.ts'
@@ -37,7 +37,7 @@ export class Guide {
     )
   }
 
-  /** The machine plays too few runs to leave the workload to chance. Workloads take turns, the default one first. */
+  /** The virtual machine does too few runs to leave the workload to chance, so workloads take turns, the default first. */
   private chooseWorkload(): Hunt {
     const { hunt, catalog } = this
     if (hunt.cluster !== 'vm' || hunt.workload !== undefined) return hunt
@@ -83,7 +83,7 @@ const varyFaults = (
 /** Longest time by which a varied episode starts earlier or later, s. */
 const SHIFT_S = 1
 
-/** A schedule with so few episodes gets a further one; in others, one is replaced. */
+/** A schedule with at most this many episodes gains one; in a longer schedule, one is replaced. */
 const FEW = 2
 
 /** Moves the episodes, and adds or replaces one. */
@@ -93,7 +93,7 @@ const mixEpisodes = (
   chance: Random,
 ): readonly PlannedEpisode[] => {
   const added = chance.shuffle(others.filter(isTimed)).slice(0, 1)
-  // Triggers may refer to other episodes by their place.
+  // Triggers may refer to other episodes by index.
   if (!own.every(isTimed)) return [...own, ...added]
   const moved = own.map((episode) => {
     const shift = SHIFT_S * (2 * chance.float() - 1)

@@ -25,10 +25,10 @@ const textOf = async (target: Hunt, seed: number): Promise<string> => {
   return JSON.stringify([[...simulated.history], simulated.executed.executed, verdicts])
 }
 
-/** Runs in which the violation must have become small. */
+/** The number of runs that the minimizer gets. */
 const MOST_PLAYED = 400
 
-/** The first seed that breaks a promise. */
+/** The first run with a violation. */
 const firstViolation = async (target: Hunt, most: number) => {
   for (let seed = 1; seed <= most; seed++) {
     const trial = await playRun(drawRun(target, seed, catalog), catalog)
@@ -68,7 +68,7 @@ describe('a run of a hunt', () => {
     expect(proof!.anomaly.summary).toContain('nobody leads')
   })
 
-  test('of a system whose nodes send more and more messages ends, with a violation', async () => {
+  test('of a system whose nodes send more and more messages ends with a message-storm violation', async () => {
     const correct = catalog.systems.get('raft')!
     const program: System['program'] = (peer, peers, options) => (world) => {
       const node = correct.program!(peer, peers, options)(world)

@@ -17,7 +17,7 @@ export interface HuntOptions extends SearchOptions {
 export interface HuntResult {
   readonly coverage: Coverage
   readonly summary: Summary
-  /** If several runs have one, that of the lowest seed. */
+  /** If several runs have a violation, this is the one with the lowest seed. */
   readonly violation: Violation | undefined
 }
 

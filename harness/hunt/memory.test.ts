@@ -1,4 +1,4 @@
-/** Thousands of runs in one process leave nothing behind. */
+/** Runs must not leak memory, because one process executes thousands of them. */
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
@@ -8,7 +8,7 @@ import { playSeed, targetsOf } from '../testing/trials.ts'
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
 
-/** One run left behind whole, with its history, would be more than this, bytes. */
+/** The allowed heap growth per run, bytes. Leaking a whole run with its history would exceed it. */
 const MOST_A_RUN = 20_000
 const RUNS = 80
 
@@ -27,7 +27,7 @@ test('the heap does not grow with the number of runs', async () => {
     const data = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('code'))
     return data.reduce((sum, { space_used_size }) => sum + space_used_size, 0)
   }
-  // What is compiled and cached on the first runs stays.
+  // Warm-up: the first runs fill caches that stay.
   const before = await heapAfter(1, RUNS)
   const after = await heapAfter(RUNS + 1, 2 * RUNS)
   expect((after - before) / RUNS).toBeLessThan(MOST_A_RUN)

@@ -1,6 +1,6 @@
 /**
- * Schedules for hunts of Maelstrom programs. A hunt has time for only a few runs of a program, whose elections and retries take
- * seconds. So most runs have only the fault of links that finds most bugs, in long episodes.
+ * Schedules for hunts of Maelstrom programs. Their elections and retries take seconds, so a hunt has time for only a few
+ * runs. Most runs therefore use long episodes of a single fault: the network fault that finds the most bugs.
  */
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
 import { generateSchedule, hasPossiblePlan, type ScheduleRequest } from '../schedule/generate.ts'
@@ -8,7 +8,7 @@ import { round } from '../schedule/times.ts'
 
 type Span = { readonly from: number; readonly to: number }
 
-/** In a run of this length or more, s. Shorter runs scale them down. */
+/** The durations below apply to runs of at least this length, s. Shorter runs scale them down. */
 const RUN_S = 20
 const FAULT_S: Span = { from: 3, to: 10 }
 const PAUSE_S: Span = { from: 0.2, to: 2 }
@@ -21,7 +21,7 @@ const scale = ({ from, to }: Span, timeLimitS: number): Span => {
 /** How long the faults of a program last, s. */
 export const findProgramFaultS = (timeLimitS: number): Span => scale(FAULT_S, timeLimitS)
 
-/** Undefined: this run gets one of the schedules that all systems get. */
+/** Returns undefined if this run should get one of the general schedules (`schedules.ts`). */
 export const drawProgramSchedule = (request: ScheduleRequest): Schedule | undefined => {
   const { topology, random } = request
   const [best] = [...request.faults]

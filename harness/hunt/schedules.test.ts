@@ -20,7 +20,7 @@ const draw = (kind: 'strikes' | 'relays', names: readonly string[], seed: number
   return episodes
 }
 
-test('strikes stop a node while its links are in trouble, again and again', () => {
+test('strikes often kill a node while its links lose packets', () => {
   let strikes = 0
   for (let seed = 1; seed <= 50; seed++) {
     const episodes = draw('strikes', ['loss', 'kill'], seed)
@@ -40,7 +40,7 @@ test('strikes stop a node while its links are in trouble, again and again', () =
   expect(strikes).toBeGreaterThan(50)
 })
 
-test('in relays, a node that belongs to two quorums stops as one follows the other', () => {
+test('relays often stop a node that is in both quorums just as the quorum changes', () => {
   let crossings = 0
   for (let seed = 1; seed <= 50; seed++) {
     const episodes = draw('relays', ['partition', 'lose-unsynced'], seed)

@@ -1,9 +1,13 @@
 /**
- * Random fault schedules for hunts. Some alternate faults with quiet windows, like a test. Some are storms: short
- * faults of several kinds that overlap and follow each other, so that faults hit during recovery. Some strike one node
- * after the other with two or more faults. Some are relays, in which one quorum follows the other. Some are templates known
- * from bugs, shortened to the run's length. Each kind finds bugs that the others miss: some bugs need a long fault, others
- * need two faults at the right moment.
+ * Draws random fault schedules for hunts. There are several kinds, because each finds bugs that the others miss: some bugs
+ * need one long fault, others need two faults at the right moment.
+ *
+ * - turns: faults alternate with quiet windows, as in an ordinary test.
+ * - storm: short faults of several kinds overlap and follow each other, so that they hit during recovery.
+ * - strikes: two or more faults hit one node, then the next node.
+ * - relays: one minority after another is unavailable, so the quorum keeps changing.
+ * - flickers: a node's links fail repeatedly, too briefly for a timeout.
+ * - template: a schedule from a known bug, scaled to the run's length.
  */
 
 import type { OptionValue } from '../../checkers/core/options.ts'
@@ -36,7 +40,7 @@ export const drawSchedule = (request: DrawRequest): Schedule => {
   const { kind, templates } = request
   if (kind === 'turns') return generateSchedule(request)
   const disorder = withoutRefused(drawDisorder(request), request).episodes
-  // Faults that delay the same could not be told from the disorder when they are verified.
+  // The effect of a second fault of this kind could not be distinguished from the background fault, so it could not be verified.
   const isVerifiable = (name: string): boolean => disorder.length === 0 || !(name in DISORDER)
   const faults = new Map([...request.faults].filter(([name]) => isVerifiable(name)))
   const { episodes } =
@@ -54,7 +58,7 @@ const withoutRefused = (episodes: readonly PlannedEpisode[], request: DrawReques
   return withoutSurplus({ episodes: episodes.filter(isAllowed) }, request)
 }
 
-/** Plans for mild disorder: on all links, or on the disk of one node, whose data is safe later than that of the others. */
+/** Plans for mild background faults: on all links, or on one node's disk, so that it persists data later than the others. */
 const DISORDER: Readonly<Record<string, (random: Random) => Json>> = {
   slow: (random) => {
     const ms = random.pick([5, 10, 20])
@@ -72,8 +76,8 @@ const DISORDER: Readonly<Record<string, (random: Random) => Json>> = {
 }
 
 /**
- * In half of the runs, messages overtake each other or get lost, or one disk is slow, from the beginning to the end, whatever else
- * happens. Many mistakes show only if something that is late meets another fault.
+ * Gives half of the runs a background fault that lasts throughout: messages are delayed, reordered or lost, or one disk is
+ * slow. Many bugs appear only if a delay coincides with another fault.
  */
 const drawDisorder = ({ faults, timeLimitS, random }: DrawRequest): readonly PlannedEpisode[] => {
   const chance = random.fork('disorder')
@@ -104,7 +108,7 @@ const drawFaults = (
   return some
 }
 
-/** Faults that affect the same thing follow each other; others overlap freely. */
+/** Faults with the same subject (links, disks, clocks, nodes) follow each other; all others overlap freely. */
 const drawStorm = (request: DrawRequest): Schedule => {
   const { topology, timeLimitS, random, stormS: { from, to } = STORM_S } = request
   const faults = drawFaults(request, random.fork('kinds'))

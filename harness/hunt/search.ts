@@ -1,6 +1,6 @@
 /**
- * The one search loop, of hunts and campaigns: a chooser plans runs, the executor runs several at a time, and the
- * results are counted, until the time or the runs are used up.
+ * The search loop that hunts and campaigns share: a chooser plans runs, the executor runs several at a time, and the results
+ * are counted until the time or run budget is used up.
  */
 import { hasReason, INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import { counted } from '../../results/report/text.ts'
@@ -28,11 +28,11 @@ export interface Chooser {
 export interface SearchOptions {
   readonly executor: Pick<Executor, 'run' | 'backlog'>
   readonly cluster: ClusterName
-  /** A search says nothing about a fault that the user has named unless that fault takes effect. */
+  /** The faults that the user has named. If one of them never takes effect, the search is inconclusive. */
   readonly hunt?: { readonly faults?: readonly string[] }
   /** No run starts after this time, ms. */
   readonly budgetMs: number
-  /** The chooser plans at most so many runs. */
+  /** The maximum number of runs that the chooser plans. */
   readonly maxRuns: number
   readonly printLine: (line: string) => void
   readonly signal: AbortSignal
@@ -40,16 +40,16 @@ export interface SearchOptions {
 
 /** Work that shares the loop with new runs, such as the repetitions of a campaign's findings. */
 export interface OtherWork {
-  /** Starts a piece of it; undefined if it is the turn of a new run, or if there is none. */
+  /** Starts one task; undefined if there is none, or if a new run should go first. */
   start(hasRunsLeft: boolean): Promise<void> | undefined
-  /** Pieces that wait for something else, and so occupy no core. */
+  /** The number of tasks that are blocked, and so occupy no core. */
   countWaiting(): number
 }
 
-/** After so many errors in a row, the next run would fail too. */
+/** The search stops after this many errors in a row, because the next run would probably fail too. */
 const MOST_ERRORS = 3
 
-/** Each run draws some of the named faults. After so many runs, each of them must have taken effect. */
+/** Each run draws only some of the named faults. After this many runs, every one of them must have taken effect. */
 const RUNS_FOR_ALL_FAULTS = 50
 
 export class Search {

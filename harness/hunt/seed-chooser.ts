@@ -1,8 +1,13 @@
 /**
- * Chooses the seeds of a campaign. Planning a run takes a hundredth of the time for playing it, so the chooser plans several and
- * takes the most promising. A run has traits: its workload, its pairs of faults, their targets. A trait is promising if few runs
- * had it, or if those runs found something. This is adaptive random testing (Chen, Leung and Mak, 2004) with the rewards of a
- * bandit. Each run still depends on its seed alone, so `schism hunt --seeds` repeats it.
+ * Chooses the seeds of a campaign. Planning a run costs a hundredth of executing it, so the chooser plans several runs and
+ * executes the most promising one.
+ *
+ * Each run has traits: its workload, its pairs of faults, their targets. A trait scores (1 + gain) / (1 + runs), so it
+ * scores high if it has rarely been tried or has often paid off. A run scores the sum over its traits. For example, an
+ * untried trait scores 1, a trait with nine fruitless runs 0.1, and a trait whose nine runs gained 11 scores 1.2.
+ *
+ * This is adaptive random testing (Chen, Leung and Mak, 2004) with bandit-style rewards. Each run still depends only on its
+ * seed, so `schism hunt --seeds` reproduces it.
  */
 import type { CampaignRecord } from '../../results/campaign.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -11,11 +16,11 @@ import { faultsIn, messageKindOf } from '../judge/situations.ts'
 
 export type Knowledge = Pick<CampaignRecord, 'nextSeed' | 'traits' | 'situations'>
 
-/** Seeds among which one is chosen. */
+/** The number of seeds that are compared for each run. */
 const CANDIDATES = 8
-/** One of so many runs takes the next seed as it is, so that no kind of run is left out for good. */
+/** One in this many runs takes the next seed without comparing, so that no kind of run is starved. */
 const UNCHOSEN = 8
-/** What a run gains with a violation that is new, compared with one that reaches a new situation. */
+/** The reward for a new violation; a new situation earns 1. The nth run with the same violation earns 1/n of it. */
 const VIOLATION_GAIN = 10
 
 export class SeedChooser {
@@ -91,10 +96,10 @@ export const listTraits = (run: RunRecord): readonly string[] => {
   return [...new Set([...setting, ...faults])]
 }
 
-/** A fault that begins so soon after another one meets the system while it recovers, s. */
+/** A fault that starts within this time of the previous fault's end hits the system while it recovers, s. */
 const NEAR_S = 0.3
 
-/** The fault with the words of its plan, such as `primary` or `isolate`, and whether it outlasts usual timeouts. */
+/** Describes an episode by its fault, its plan's keywords (`primary`, `isolate`) and whether it outlasts usual timeouts. */
 const describeEpisode = ({ fault, plan, for: length }: PlannedEpisode): string => {
   const words = JSON.stringify(plan).match(/(?<=:")[a-z-]+(?=")/g) ?? []
   return `${length < NEAR_S ? 'short' : 'long'} ${fault}${words.length === 0 ? '' : ` (${words.join(', ')})`}`

@@ -1,4 +1,4 @@
-/** What a search and the minimizer need to know about a history. It is small enough to pass between processes. */
+/** A summary of a history for hunts and the minimizer. It is small enough to pass between processes. */
 import type { History } from '../../checkers/core/history/history.ts'
 import {
   type Episode,
@@ -12,7 +12,7 @@ import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { tally } from '../../results/tally.ts'
 
-/** A call of a client in the main phase, with the `index` of its invocation in the history. */
+/** A client call from the main phase, with the `index` of its invocation in the history. */
 export type RecordedCall = PlannedCall & { readonly index: number }
 
 export interface Activity {
@@ -23,13 +23,13 @@ export interface Activity {
   readonly together: Readonly<Record<string, number>>
   /** Absent if the system does not report its leader. */
   readonly leaderChanges?: number
-  /** Combinations of active faults and message types, each once. */
+  /** The distinct combinations of active faults and message types (see `situations.ts`). */
   readonly situations: readonly string[]
   /** The calls of the main phase, so that the minimizer can repeat them; empty if there is no violation. */
   readonly calls: readonly RecordedCall[]
 }
 
-/** O(events + episodes²). */
+/** Summarizes the operations, faults and leader changes of a run. Costs O(events + episodes²). */
 export const measureActivity = (
   { run, verdict }: { readonly run: RunRecord; readonly verdict: VerdictRecord },
   history: History,
@@ -50,7 +50,7 @@ export const measureActivity = (
   }
 }
 
-/** Pairs of faults of which one took effect while the other was active. */
+/** Lists the pairs of faults that were active at the same time. */
 const listOverlaps = (installed: readonly Episode[]): readonly string[] =>
   installed.flatMap((one, place) =>
     installed

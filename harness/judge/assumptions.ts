@@ -1,6 +1,6 @@
 /**
- * Notes on violations in histories from other tools that depend on assumptions: the initial state, the meaning of
- * failures, and the model if the operations fit two.
+ * A violation in a history from another tool may depend on our assumptions: the initial state, the meaning of a failed
+ * operation, or the model, if the operations fit two. This file tells the user when it does.
  */
 import { type Limits, type Verdict, worst } from '../../checkers/core/checker.ts'
 import { FAIL, type History } from '../../checkers/core/history/history.ts'
@@ -50,7 +50,7 @@ export const noteAssumptions = async (
   return { ...verdict, notes: [...verdict.notes, ...doubts] }
 }
 
-/** The other model that the operations fit, unless the user chose the model. */
+/** The weaker model that the same operations fit. Undefined if there is none, or if the user chose the model. */
 export const findWeakerModel = (
   asked: CheckerChoice | undefined,
   choice: CheckerChoice | undefined,

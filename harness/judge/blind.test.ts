@@ -4,11 +4,11 @@ import { type EventInput, History } from '../../checkers/core/history/history.ts
 import { loadPlugIns } from '../catalog.ts'
 import { selectCheckers } from './select.ts'
 
-/** Checkers of how fast and how much is answered, for which an update is as good as a read. */
+/** These checkers measure speed and availability, so they need no reads. */
 const measuring = ['availability', 'latency', 'progress', 'stats']
 
 const txn = (...value: unknown[]) => ['txn', value] as const
-/** Acknowledged updates; nothing tells what they led to. */
+/** Acknowledged updates whose effects are never read. */
 const updates: readonly (readonly [f: string, value: unknown])[] = [
   txn(['w', 'x', 1]),
   txn(['append', 'x', 1]),

@@ -1,4 +1,4 @@
-/** `schism check` on a stored run: the new verdict never knows less than the stored one. */
+/** `schism check` on a stored run: an incomplete check never overwrites the stored verdict. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ const latest = (name: string): string => join(cwd, 'results/runs/latest', name)
 const storedOutcome = (): string => JSON.parse(readFileSync(latest('verdict.json'), 'utf8')).outcome
 const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3')
 
-test('a history that was cut off is not valid, and does not replace the stored violation', async () => {
+test('a truncated history is unknown, and does not replace the stored violation', async () => {
   expect((await schism('replay', finding)).exitCode).toBe(1)
   const lines = readFileSync(latest('history.jsonl'), 'utf8').split('\n')
   writeFileSync(latest('history.jsonl'), `${lines.slice(0, 4).join('\n')}\n`)

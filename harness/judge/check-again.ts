@@ -1,16 +1,19 @@
-/** Rules for checking a stored run a second time. The new verdict must not know less than the stored one. */
+/**
+ * Rules for checking a stored run a second time. A truncated history or a check that hits its limits must not overwrite a
+ * stored verdict.
+ */
 import { hasReason, outcomeOfReason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { withNotes, withReasons } from './record.ts'
 
 export interface Rechecked {
   readonly verdict: VerdictRecord
-  /** Whether it takes the place of the stored verdict. */
+  /** Whether the new verdict replaces the stored one. */
   readonly replaces: boolean
 }
 
 export const compareWithStored = (fresh: VerdictRecord, stored: VerdictRecord): Rechecked => {
-  // An error or an interrupt belongs to the run, and the history does not show it.
+  // Keep the run's errors and interrupts, because the history does not record them.
   const lasting = stored.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
   const verdict = withReasons(fresh, lasting)
   const [now, before] = [fresh.events ?? 0, stored.events ?? 0]

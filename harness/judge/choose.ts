@@ -1,6 +1,6 @@
 /**
- * Turns the choice of a model, a checker or consistency levels into checkers. The command line and the library share it,
- * so it uses nothing of Node.
+ * Turns the choice of a model, a checker or consistency levels into checkers. The command line and the library share it, so
+ * it uses no Node APIs.
  */
 import type { Checker, CheckerPlugin } from '../../checkers/core/checker.ts'
 import { ownValue } from '../../checkers/core/maps.ts'
@@ -17,7 +17,7 @@ import { builtInCheckers, builtInModels } from './built-in.ts'
 import type { CheckerChoice } from './input.ts'
 import { hideRealTime, STRONGEST_ISOLATION } from './no-real-time.ts'
 
-/** Invalid options, whatever the input. */
+/** The options are invalid for every input. */
 export class OptionError extends UsageError {}
 
 /**
@@ -202,11 +202,11 @@ const levels = async (
   return Object.fromEntries(checkers)
 }
 
-/** The name for all levels in `--consistency`, and the checker for it. */
+/** The value of `--consistency` that selects every level. The `spectrum` checker implements it. */
 export const ALL = 'all'
 const SPECTRUM = 'spectrum'
 const DEFAULT = 'linearizable'
-/** The model of a level that is chosen as `--model`. */
+/** The model to use when `--model` names a consistency level. */
 const defaultModel = casRegister as Model
 /** The isolation level that implies all others. */
 const STRONGEST = 'strict-serializable'
@@ -228,10 +228,7 @@ const against = async (name: string, model: Model): Promise<Checker | string | u
   return level && withOthers(name, level, model)
 }
 
-/**
- * Combines a level's checker with those of other levels, which may decide a case that it cannot. Reports vacuous
- * histories as unknown.
- */
+/** Lets the checkers of other levels decide a history that this level's checker cannot. Reports vacuous histories as unknown. */
 const withOthers = async (name: string, level: Checker, model = defaultModel): Promise<Checker> => {
   // These two levels gain nothing from the others, and most checks use them, so loading the others would only cost
   // time.

@@ -1,4 +1,4 @@
-/** What the verdicts of several runs mean together: for a test, for an expected violation, and for a search. */
+/** Combines the verdicts of several runs into the result of a test or a search, with or without an expected violation. */
 import {
   type Conclusion,
   conclude,
@@ -17,8 +17,8 @@ export interface Summary extends Conclusion {
 }
 
 /**
- * Combines runs that must all be valid. With an expected violation, one run that shows it is a success instead, unless
- * any run shows an anomaly that was not expected.
+ * Combines verdicts: every run must be valid. If a violation is expected, at least one run must show it instead, and no run
+ * may show an unexpected anomaly.
  * @param expect the types of the expected anomalies, separated by commas; '' for any
  * @param more further reasons why the runs together are not valid
  */
@@ -49,7 +49,7 @@ const applyExpectation = (
     return { ...plain, expected: `${wanted}, but there is no verdict` }
   const others = [...new Set(found)].filter((type) => !types.includes(type))
   if (others.length === 0) {
-    // Other runs need no verdict, but an error or an interrupt is never a success.
+    // The other runs may be unknown, but an error or an interrupt is never a success.
     const failures = plain.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
     return { ...conclude(failures), expected: `${wanted}: found it` }
   }
@@ -76,8 +76,8 @@ export class Tally {
   }
 
   /**
-   * A search draws some runs that prove nothing, for example because their faults leave no node up. So it is valid if
-   * most of its runs are, and none has a violation or an error.
+   * Some random runs prove nothing, for example because their faults leave no node up. So a search is valid if most of its
+   * runs are, and none has a violation or an error.
    * @param more further reasons why the search is not valid
    */
   conclude(more: readonly Reason[], expect?: string): Summary {

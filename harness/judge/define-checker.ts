@@ -1,4 +1,4 @@
-/** A checker that a user writes. Its mistakes make the verdict unknown: they never make it valid, and never end schism. */
+/** User-defined checkers. If one throws or returns a malformed result, the verdict is unknown and schism keeps running. */
 import type { CheckerPlugin, Limits, Verdict } from '../../checkers/core/checker.ts'
 import type { Call, History } from '../../checkers/core/history/history.ts'
 import { asDefinition } from '../define.ts'
@@ -8,15 +8,15 @@ import type { DataType, DataTypes } from '../plugin/data-types.ts'
 export interface CheckerDeclaration<T extends DataType | undefined> {
   /** What it checks, in one line. */
   readonly summary: string
-  /** It judges only workloads of this data type, whose calls give `history` its type. Absent: it judges all workloads. */
+  /** Restricts the checker to workloads of this data type, and gives `history` its type. Default: all workloads. */
   readonly dataType?: T
   /** A pure, synchronous function. The `ops` of an anomaly are the `index` fields of invocations. */
   check(history: History<T extends DataType ? DataTypes[T] : Call>, limits: Limits): Verdict
 }
 
 /**
- * Declares a checker. If a file of a run exports it, it judges that run in addition to the checkers of the workload. If
- * `check` throws or returns no verdict, the result is unknown.
+ * Declares a checker. If one of a run's files exports it, it checks that run along with the workload's checkers. If `check`
+ * throws or returns no verdict, the result is unknown.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -58,7 +58,7 @@ export const defineChecker = <T extends DataType | undefined = undefined>({
 
 const unknown = (what: string): Verdict => ({ valid: 'unknown', reason: `the checker ${what}` })
 
-/** Users' files are not type-checked when they are loaded. */
+/** Validates a verdict at run time, because users' files are loaded without a type check. */
 const findProblem = (verdict: Verdict | undefined): string | undefined => {
   if (verdict?.valid === true)
     return Object(verdict).anomalies?.length > 0 ? 'returned valid: true with anomalies' : undefined

@@ -25,7 +25,7 @@ const stale = [
 ]
 
 describe('a violation', () => {
-  test('of linearizability has a partial order and the satisfied levels', async () => {
+  test('of linearizability gets a partial linearization and the strongest satisfied level', async () => {
     const { witness, placement } = await explain(linearizable(register), stale)
     expect(witness).toMatchObject({
       valid: false,
@@ -34,7 +34,7 @@ describe('a violation', () => {
     expect(placement).toMatchObject({ strongest: 'sequential', weakestBroken: 'linearizable' })
   })
 
-  test('by a checker without a model is left as it is', async () => {
+  test('from a checker without a model gets no explanation', async () => {
     const verdict = await explain(set, [
       ...operation(0, 'add', 1),
       ...operation(0, 'read', null, []),
@@ -44,14 +44,14 @@ describe('a violation', () => {
     expect(verdict).not.toHaveProperty('placement')
   })
 
-  test('stands without an explanation if the limits do not suffice for one', async () => {
+  test('is still reported if its explanation exceeds the limits', async () => {
     const verdict = await explain(linearizable(register), stale, { exceeded: () => 'out of time' })
     expect(verdict.valid).toBe(false)
     expect(verdict).not.toHaveProperty('witness')
   })
 })
 
-test('a valid history needs no explanation', async () => {
+test('a valid history gets no explanation', async () => {
   const verdict = await explain(linearizable(register), operation(0, 'write', 1))
   expect(Object.keys(verdict)).not.toContain('placement')
 })

@@ -9,7 +9,7 @@ import type { Model } from '../../checkers/core/model.ts'
 import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
 import type { Placement, VerdictRecord } from '../../results/run.ts'
 
-/** Maximum number of operations to keep of a partial order: the last ones, before the violation. */
+/** A partial linearization is cut to this many operations, keeping those closest to the violation. */
 const ORDERED_MAX = 10_000
 
 /** Adds explanations to a violation that a model-based checker found. */

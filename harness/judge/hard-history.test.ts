@@ -1,4 +1,4 @@
-/** A history of several keys that are hard to search: it is judged within the bounds of time and memory. */
+/** Checks of hard multi-key histories must stay within their time and memory limits. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import { commandIn } from '../testing/command.ts'
 import type { CheckLimits } from './limits.ts'
 
 const root = join(import.meta.dirname, '..', '..')
-// Compiled, as workers are.
+// Import the compiled module, because workers run compiled code.
 const { JudgePool } = (await import(
   join(root, 'dist', 'packed', 'harness', 'judge', 'pool.js')
 )) as typeof import('./pool.ts')
@@ -18,8 +18,9 @@ const schism = commandIn({ cwd: folder })
 const keys = 6
 
 /**
- * Strings by key that work right, to which few letters are appended by many clients at a time: hard, for
- * most orders of the same letters look alike for long. @param wrong whether the last read of all is wrong
+ * Writes a history of a correct key-value store in which many clients concurrently append letters from a small alphabet. It
+ * is hard to check, because many orders of the appends give the same string.
+ * @param wrong whether to corrupt the last read
  */
 const file = (
   name: string,
@@ -84,14 +85,14 @@ const judged = async (budget: Partial<CheckLimits>) => {
 }
 
 describe('a search that exceeds its limits', { timeout: 300_000 }, () => {
-  test('ends at the budget', async () => {
+  test('is unknown when it reaches the time limit', async () => {
     expect(await judged({ timeoutMs: 2000 })).toMatchObject({
       outcome: 'unknown',
       reasons: [{ code: 'out-of-time', message: expect.stringMatching(/\d of 6 keys undecided/) }],
     })
   })
 
-  test('ends at the limit of memory', async () => {
+  test('is unknown when it reaches the memory limit', async () => {
     expect(await judged({ memoryBytes: 2 ** 25 })).toMatchObject({
       outcome: 'unknown',
       reasons: [{ code: 'out-of-memory', message: expect.stringMatching(/32 MiB/) }],
@@ -103,7 +104,7 @@ test.each([
   ['valid', right, '2m', 0],
   ['a violation', wrong, '2m', 1],
   ['unknown', hopeless, '1s', 2],
-])('schism check says %s', { timeout: 300_000 }, async (_, path, budget, code) => {
+])('schism check reports %s', { timeout: 300_000 }, async (_, path, budget, code) => {
   const { exitCode, stdout } = await schism('check', path, '--json', '--budget', budget)
   expect(exitCode).toBe(code)
   const [{ checkers }] = JSON.parse(stdout).results

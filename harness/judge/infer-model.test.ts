@@ -1,9 +1,9 @@
-/** Histories of many workloads whose operations are called alike: each gets its own model, or none. */
+/** Many workloads share operation names. Each history must get the right model, or none. */
 import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { inferModel } from './infer-model.ts'
 
-/** Operations of one process that succeeded: what was asked for, and what came back. */
+/** A history of successful operations by one process, each with its argument and result. */
 const history = (
   ...operations: readonly (readonly [f: string, asked: unknown, told?: unknown])[]
 ) =>
@@ -14,7 +14,7 @@ const history = (
     ]),
   )
 
-describe('inferred from the operations and their values', () => {
+describe('the model is inferred from the operations and their values', () => {
   test.each([
     ['a register', history(['write', 3], ['read', null, 3]), 'cas-register'],
     ['a register that lost its value', history(['write', 3], ['read', null]), 'cas-register'],
@@ -76,7 +76,7 @@ describe('inferred from the operations and their values', () => {
   })
 })
 
-describe('a history that fits no model is not checked with one that only has the same operations', () => {
+describe('inference fails unless both the operation names and the values fit a model', () => {
   test.each([
     ['values with versions', history(['write', [null, 9], [1, 9]], ['read', [null, null], [1, 9]])],
     ['only the version of a value', history(['write', 'a', 1], ['read', null, 1])],
@@ -108,7 +108,7 @@ describe('a history that fits no model is not checked with one that only has the
   })
 })
 
-test('a history without operations fits any model', () => {
+test('no model is inferred from a history without client operations', () => {
   const kill = { type: 'info', process: 'nemesis', f: 'kill', value: null } as const
   expect(inferModel('h', History.from([kill]))).toBeUndefined()
 })

@@ -15,7 +15,7 @@ import {
 
 type ModelChoice = CheckerChoice & { readonly model: string }
 
-/** A model or checker, and its operations. It fits a history that has no others. */
+/** A model or checker, and its operations. It matches a history that uses only these operations. */
 interface Signature {
   readonly name: string
   readonly fs: readonly string[]
@@ -34,7 +34,7 @@ const isLogCalls = (value: unknown): boolean =>
 
 const ETCD_FS = ['range', 'txn', 'leaseGrant', 'leaseRevoke', 'compact', 'defragment', 'watch']
 
-/** The first match counts. */
+/** Order matters: the first matching signature wins. */
 const signatures: readonly Signature[] = [
   {
     name: 'list-append',
@@ -158,7 +158,12 @@ const signatures: readonly Signature[] = [
   },
 ]
 
-/** Infers a model or checker; undefined if there are no operations. @throws UsageError if nothing fits */
+/**
+ * Infers a model or checker: the first signature that covers all operation names and accepts their values. For example,
+ * `add` and `read` mean a set if reads return lists, and a counter if they return numbers.
+ * @returns undefined if the history has no client operations
+ * @throws UsageError if nothing fits
+ */
 export const inferModel = (path: string, history: History): ModelChoice | undefined => {
   const fs = clientFs(history)
   if (fs.length === 0) return undefined

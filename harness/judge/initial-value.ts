@@ -13,8 +13,11 @@ const reads = ['read', 'r', 'get']
 const writes = ['write', 'w', 'put']
 
 /**
- * The value that reads returned before any write of it, while the object had certainly not changed; undefined if there
- * is no such value, or more than one. O(n)
+ * Infers the initial value from reads that no write can explain. A read counts until the first write to its object is
+ * acknowledged, or another kind of update is invoked. It does not count if a pending write has the same value.
+ *
+ * For example, a read of 0 during `write 4` gives 0; a read of 0 during `write 0` gives nothing. Takes one pass, O(n).
+ * @returns undefined if there is no such value, if it is null, or if the reads disagree
  */
 export const inferInitialValue = (history: History): unknown => {
   const changed = new Set<string>()

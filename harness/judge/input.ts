@@ -26,7 +26,7 @@ export interface JudgeInput extends ReadOptions {
   readonly ownFiles?: OwnFiles
   /** Adds a linearization to the verdict, or the longest partial one. */
   readonly show?: 'witness'
-  /** What went wrong around a run that has just ended; absent: read from its stored verdict. */
+  /** Errors of a run that has just ended. If absent, they are read from the run's stored verdict. */
   readonly reasons?: readonly Reason[]
   /** Whether to measure the run's `Activity` too. */
   readonly withActivity?: boolean
@@ -37,7 +37,7 @@ export interface JudgeInput extends ReadOptions {
 }
 
 export interface OwnFiles {
-  /** Their default exports are workloads. */
+  /** Files whose default export is a workload. */
   readonly workloadFiles?: readonly string[] | undefined
   readonly plugIns?: readonly string[] | undefined
 }
@@ -54,7 +54,7 @@ export interface CheckerChoice {
   readonly failedCas?: 'observe' | 'drop'
   /** Sources from which a transaction checker may infer the version order of a key. */
   readonly versionOrder?: readonly string[]
-  /** Anomalies of transactions that are no violation. */
+  /** Transaction anomalies that do not count as violations. */
   readonly tolerate?: readonly string[]
   /** Checker options by name. */
   readonly options?: Readonly<Record<string, string>>
@@ -113,7 +113,7 @@ const readForeignHistory = (
     path === STANDARD_INPUT
       ? readStandardInput(options)
       : (isFolder(path) ? readHistoryFolder : readHistory)(path, options)
-  // The readers have replaced the initial value by null, so another one would make correct reads look wrong.
+  // These readers map the initial value to null, so `--initial` would make correct reads look wrong.
   if (sessionFormats.includes(read.format) && (options.initial ?? options.initials) !== undefined)
     throw new UsageError(`${path}: --initial: the format ${read.format} defines the initial state`)
   return read

@@ -9,7 +9,7 @@ import type { Judged } from './worker.ts'
 
 export type Reported = Judged & { readonly report: ReportText }
 
-/** Never throws because of the input. @throws on a bug in a checker */
+/** A bad input gives a verdict, not an exception. @throws on a bug in a checker */
 export const judgeRun = async (
   input: JudgeInput,
   limits: CheckLimits,
@@ -23,7 +23,7 @@ export const judgeRun = async (
   }
 }
 
-/** Adds the report for an input whose worker was terminated, and with it the loaded history. */
+/** Adds a report if the worker was terminated before it made one. The history was lost with the worker. */
 export const withReport = async (judged: Judged): Promise<Reported> => {
   if (judged.report !== undefined) return { ...judged, report: judged.report }
   const { reportForeignHistory } = await import('./report.ts')

@@ -1,4 +1,4 @@
-/** Wherever the limits end a check, the verdict is the full one or unknown, and a violation that was found stays. */
+/** Whenever a limit stops a check, the verdict is either correct or unknown, and a violation already found is kept. */
 import { expect, test } from 'vitest'
 import { type Checker, type Limits, unlimited } from '../../checkers/core/checker.ts'
 import { History } from '../../checkers/core/history/history.ts'
@@ -39,7 +39,7 @@ const countPolls = (check: Checker, history: History): number => {
   return polls
 }
 
-/** Process 1 changes its mind about the order of two writes. */
+/** Process 1 observes two writes in both orders. */
 const flipFlop = ['0 write x 1', '2 write x 2', '1 read x 1', '1 read x 2', '1 read x 1']
 const goingBack = ['0 write x 1', '0 write x 2', '1 read x 2', '1 read x 1']
 const harmless = (first: string, second: string): string[] =>
@@ -47,7 +47,7 @@ const harmless = (first: string, second: string): string[] =>
     [first, second].map((f) => `${nth + 9} ${f} k${nth} 1`),
   ).flat()
 
-test('no checker calls a violation valid because its limits ended', async () => {
+test('no checker reports a violation as valid when it runs out of time', async () => {
   let violated = 0
   for (const [name, { check }] of await loadPlugIns('checkers'))
     for (const history of [flipFlop, goingBack].map(serial)) {
@@ -89,7 +89,7 @@ test('a proof that was not minimized is described without a long search', () => 
   expect(explainViolation(history, whole, casRegister).type).toBe('nonlinearizable')
 })
 
-test('a violation is handed over before the next checker starts', () => {
+test('a violation is reported before the next checker starts', () => {
   const handed: unknown[] = []
   const terminated: Checker = () => {
     throw new Error('terminated')

@@ -1,4 +1,4 @@
-/** Limits of a check: time from now on, and memory for all its threads together. */
+/** The limits of a check: elapsed time, and the total memory of its threads. */
 import type { Limits } from '../../checkers/core/checker.ts'
 import type { Reason } from '../../results/outcome.ts'
 import { monotonicMs } from '../clock.ts'

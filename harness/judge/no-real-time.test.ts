@@ -36,7 +36,7 @@ test.each([
   ['a read from a later session', ['[x==1]', '[x:=1]'], true],
   ['a session that misses its own write', ['[x:=1] [x==?]', '[y:=1]'], false],
   ['a write skew', ['[x==? y:=1]', '[y==? x:=1]'], false],
-])('%s is judged alike in both orders, without a word on real time', async (_, sessions, valid) => {
+])('%s is judged alike in both orders, never mentioning real time', async (_, sessions, valid) => {
   for (const choice of [{}, { consistency: ['all'] }]) {
     const [one] = await check(sessions.join('\n---\n'), choice)
     const [other] = await check(sessions.toReversed().join('\n---\n'), choice)
@@ -66,13 +66,13 @@ test.each<CheckerChoice>([
   { model: 'multi-register', consistency: ['linearizable'] },
   { model: 'causal-reverse' },
   { versionOrder: ['linearizable-keys'] },
-])('%j is refused', (choice) =>
+])('%j is rejected because it needs real time', (choice) =>
   expect(check('[x:=1]', choice)).rejects.toThrow(
     /^h: --.* needs real time, which this history lacks/,
   ),
 )
 
-test('an initial state is refused where the format has one', async () => {
+test('--initial is rejected if the format defines the initial state', async () => {
   writeFileSync(join(folder, 'h.txt'), 'r(1,0,0,0)\n')
   const { exitCode, stderr } = await schism('check', 'h.txt', '--initial', '0')
   expect([exitCode, stderr]).toEqual([254, expect.stringContaining('--initial')])

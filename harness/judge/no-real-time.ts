@@ -1,6 +1,6 @@
 /**
- * Checks of histories without real time. The order of their events is a guess, except within a process. So only levels
- * that ignore real time may judge them, and a verdict must not say what the guess would keep or break.
+ * Checks histories that have no real-time order. Only the order within each process is known; the interleaving is a guess.
+ * So only levels that ignore real time apply, and the verdict must not mention levels that depend on the guess.
  */
 import type { Checker, Stats } from '../../checkers/core/checker.ts'
 import {
@@ -17,7 +17,7 @@ export const STRONGEST_ISOLATION = 'strong-session-serializable'
 const STRONGEST_CONSISTENCY = 'sequential'
 
 export const TRANSACTION_CHECKERS = ['rw-register', 'list-append']
-/** A list of what is allowed, so that a new level or checker is refused until it is known to ignore real time. */
+/** An allowlist, so that a new level or checker is rejected until we know that it ignores real time. */
 export const CONSISTENCY_LEVELS = [
   'sequential',
   'causal-memory',
@@ -53,7 +53,7 @@ export const chooseWithoutRealTime = async (
   if (model === undefined) return choice
   if (TRANSACTION_CHECKERS.includes(model)) {
     const { consistency = [STRONGEST_ISOLATION] } = choice
-    // A name that is no level gets its own message later.
+    // An unknown level gets its own error later.
     const wrong = consistency.find(
       (name) =>
         name === 'linearizable' || !isAllowedIsolation(levelNamed(name) ?? STRONGEST_ISOLATION),
@@ -78,7 +78,7 @@ export const describeDefaults = ({ model, consistency = [] }: CheckerChoice): st
   `the history has no real time, only the order of each session: checked with --model ${model}` +
   consistency.map((level) => ` --consistency ${level}`).join('')
 
-/** Takes the levels and anomalies of real time out of the statistics of a transaction checker. */
+/** Removes real-time levels and anomalies from the statistics of a transaction checker. */
 export const hideRealTime =
   (check: Checker): Checker =>
   (history, limits) => {

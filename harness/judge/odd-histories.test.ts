@@ -83,7 +83,7 @@ test('the checkers that can judge a history also give a verdict after odd edits'
   expect(judged).toBeGreaterThan(0)
 })
 
-test('odd records of the nemesis still get a verdict', () => {
+test('a history with malformed nemesis records still gets a verdict', () => {
   const own = ['stats', 'progress', 'election-safety'].map(
     (name) => [name, checkers.get(name)!] as const,
   )
@@ -94,7 +94,7 @@ test('odd records of the nemesis still get a verdict', () => {
   )
 })
 
-/** The troubled run with other fields in the record of one kind or phase. */
+/** `troubledRun`, with some fields overridden in the records of one kind or phase. */
 const withFields = (name: string, fields: object): History =>
   read(
     troubledRun.map((event) => {
@@ -109,7 +109,7 @@ test.each([null, { n1: null }])('a probe of the nodes %j does not prove a recove
   expect(verdict).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
 })
 
-test('targets of a fault that are no list count as absent', () => {
+test('fault targets that are not a list are read as empty', () => {
   expect(readEpisodes(withFields('injected', { targets: null }))[0]!.targets).toEqual([])
 })
 
@@ -126,7 +126,7 @@ test.each([
 })
 
 test.each(inheritedNames)(
-  'an operation or a step named %s is not taken for a known one',
+  'an operation or micro-operation named %s is not mistaken for a known one',
   (name) => {
     const validityOf = (checker: string, f: string, value: string) => {
       const operations = [`0 invoke ${f} ${value}`, `0 ok ${f} ${value}`]

@@ -1,6 +1,6 @@
 /**
- * A user's checkers judge a run in addition to those of its workload. The run records their names, so that a later check
- * cannot leave one out and call the run valid.
+ * User-defined checkers run along with the workload's. The run records their names, so that a later check cannot skip one
+ * and report the run as valid.
  */
 import { resolve } from 'node:path'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
@@ -19,7 +19,7 @@ export const listRunFiles = ({
 
 /**
  * The names of the checkers in a run's files that can judge its workload.
- * @throws UsageError if the run is repeated, and a checker that judged it is gone
+ * @throws UsageError on a replay, if one of the original run's checkers is missing
  */
 export const chooseOwnCheckers = (
   run: Omit<SystemSpec, 'system'> & Pick<RunSpec, 'checkers'>,
@@ -49,7 +49,7 @@ export const chooseOwnCheckers = (
 export const listSuitable = ({ client }: Workload, checkers: Catalog['checkers']): string[] =>
   [...checkers].flatMap(([name, { dataType = client }]) => (dataType === client ? [name] : []))
 
-/** The workload, whose plans also have the checkers that the run names. */
+/** Wraps a workload so that its plans include the user-defined checkers that the run names. */
 export const withOwnCheckers = (
   workload: Workload,
   { checkers: names = [] }: Pick<RunSpec, 'checkers'>,
@@ -59,7 +59,7 @@ export const withOwnCheckers = (
   plan: (context) => {
     const plan = workload.plan(context)
     const own = names.map((name) => {
-      // It must not take the place of another checker, and those of the whole run begin with `run-`.
+      // Avoid replacing a built-in checker. The names of run-wide checkers begin with `run-`.
       const isTaken = name in plan.checkers || /^(run-|performance$)/.test(name)
       return [isTaken ? `own-${name}` : name, find('checker', catalog.checkers, name).check]
     })

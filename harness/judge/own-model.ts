@@ -21,7 +21,7 @@ export interface ModelCall<F extends string = string, Value = unknown, Result = 
   /** The argument; a list if there are several, undefined if there is none. */
   readonly value: Value
   readonly key?: Key
-  /** What the call returned. Most models do not need it: they say what it must be. */
+  /** What the call returned. Most models ignore it and return the expected result instead. */
   readonly result: Result | undefined
   /** False if the call has no known outcome. Then `result` is undefined, and the model's result is not compared. */
   readonly hasResult: boolean
@@ -33,24 +33,24 @@ export interface Step<State> {
   readonly result?: unknown
 }
 
-/** How an object behaves if one caller uses it at a time. Only `init` and `step` are needed. */
+/** The sequential specification of an object. Only `init` and `step` are required. */
 export interface Model<State = unknown, Call extends ModelCall = ModelCall> {
   /** The state before the first call. */
   readonly init: State
   /**
-   * What a call does in a state, or `false` if it cannot complete there, like `acquire` of a held lock. The checker tries
-   * many orders, so `step` must be deterministic and must not throw. It may change the state in place.
+   * Applies a call to a state. Returns `false` if the call cannot complete in that state, like `acquire` of a held lock. The
+   * checker tries many orders, so `step` must be deterministic and must not throw. It may change the state in place.
    */
   step(state: NoInfer<State>, call: Call): Step<NoInfer<State>> | false
   /** Hint: operations that never change the state. The search gets faster, and proofs get shorter. */
   readonly readOnly?: readonly string[]
-  /** Hint: calls with different keys use independent objects, which each begin as `init`. The search gets much faster. */
+  /** Hint: calls with different keys use independent objects, each starting from `init`. The search gets much faster. */
   partition?(call: Call): Key | undefined
   /** Hint: states with equal keys must behave the same. With it, states are not copied, so `step` must not change them in place. */
   stateKey?(state: NoInfer<State>): string | number
 }
 
-/** The result of a call that was still waiting at the end. That is correct only where `step` returns false. */
+/** The result recorded for a call that never returned. It is legal only in a state where `step` returns false. */
 export const BLOCKED: JsValue = { $js: 'never returned' }
 
 interface Operation {
@@ -67,9 +67,9 @@ interface KeyedState {
 }
 
 export interface AdaptOptions {
-  /** Begins each message: the file of the model. */
+  /** The prefix of error messages: the model's file. */
   readonly place?: string
-  /** JSON has no undefined, and Jepsen repeats the argument of a write as its result. */
+  /** Set for history files: null counts as undefined, and a call may echo its argument as its result, as Jepsen's writes do. */
   readonly isForFiles?: boolean
 }
 
@@ -160,7 +160,7 @@ class Stepper {
     return this.guard(`step of ${op.call} in the state ${shorten(state.key)}`, () => {
       const before = this.model.stateKey ? state.value : copyValue(state.value)
       const step = this.model.step(before, toCall(op))
-      // Hidden content is shared between copies.
+      // Copies share their hidden state, so a step can still mutate the original.
       if (this.withKey(state.value).key !== state.key)
         throw new Error('it changed a state in place that cannot be copied; return a new state')
       if (step === false) return false
@@ -215,7 +215,7 @@ const toCall = ({ recorded: { f, key, value, result }, result: text }: Operation
     value: fromRecordable(value),
     ...(key === undefined ? {} : { key }),
     hasResult,
-    // A result from a file may be only a text, which suffices unless the model asks for it.
+    // A result from a file may exist only as text. That is enough unless the model reads it, so decode it lazily.
     get result() {
       return hasResult ? fromRecordable(result) : undefined
     },

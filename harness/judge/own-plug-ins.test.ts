@@ -1,4 +1,4 @@
-/** Faults, checkers and templates from a user's files. docs/extending.md, which a test follows, has those of a system's file. */
+/** Faults, checkers and templates from a user's files. The test of docs/extending.md covers those in a system's file. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -79,7 +79,7 @@ describe('a built-in system with plug-ins from files', () => {
     expect(stderr).toContain('no-registers, which none of its files exports now')
   })
 
-  test('has the same files in a configuration', async () => {
+  test('accepts the same files in schism.config.ts', async () => {
     const entry = { system: 'raft', workload: 'set', cluster: 'sim', timeLimit: 3, rate: 10 }
     const own = { faults: './nap.ts', plugIns: './rules.ts', expect: 'violation:forbidden' }
     write('schism.config.ts', `export default ${JSON.stringify({ runs: [{ ...entry, ...own }] })}`)
@@ -88,7 +88,7 @@ describe('a built-in system with plug-ins from files', () => {
     expect(stderr).toContain('raft set nap sim')
   })
 
-  test('refuses a file without the fault that it is named for', async () => {
+  test('rejects a --faults file that exports no fault', async () => {
     const { exitCode, stderr } = await schism(`${RUN} --faults ./rules.ts`)
     expect([exitCode, stderr]).toEqual([254, expect.stringContaining('exports no fault')])
   })

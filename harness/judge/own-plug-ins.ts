@@ -1,9 +1,9 @@
 /**
- * Plug-ins from a user's files. Every workload, fault, template and checker that such a file exports joins the catalog.
- * The default export is named after the file, and any other after itself: `deadBattery` is `dead-battery`.
+ * Plug-ins from a user's files. Every workload, fault, template and checker that such a file exports joins the catalog. The
+ * default export is named after the file, and a named export after its identifier: `deadBattery` is `dead-battery`.
  *
- * The thread that judges a run loads the files again. It loads only those that the thread that started it has loaded,
- * whatever `run.json` says: checking a run that somebody has sent must not execute their code.
+ * The checker thread loads the files again, but only those that its parent thread has loaded, whatever `run.json` says.
+ * Checking a run from an untrusted source must not execute its code.
  */
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
@@ -35,11 +35,11 @@ const NONE: Definitions = {
 
 const LOADED = 'files of the user that this process has loaded'
 
-/** Absolute paths. */
+/** The absolute paths of the user's files that this process has loaded. */
 const listLoaded = (): readonly string[] => (getEnvironmentData(LOADED) as string[]) ?? []
 
 /**
- * Adds what a loaded file defines, and lets threads that start from now on load it too.
+ * Adds a loaded file's definitions to the catalog, and allows threads started later to load the file too.
  * @param isWorkloadFile whether the user has named the file as a workload, which is then its default export
  * @throws UsageError
  */
@@ -93,7 +93,7 @@ const addPlugIn = <C extends Definitions>(
 const toKebabCase = (name: string): string =>
   name.replaceAll(/(?<=[a-z\d])(?=[A-Z])|_/g, '-').toLowerCase()
 
-/** Adds what these files define. @throws UsageError, also for a file that defines nothing */
+/** Adds the definitions in these files. @throws UsageError, also for a file that defines nothing */
 export const withOwnPlugIns = async <C extends Definitions>(
   catalog: C,
   { workloadFiles = [], plugIns = [] }: OwnFiles,
@@ -114,11 +114,11 @@ export const withOwnPlugIns = async <C extends Definitions>(
 export const listCheckers = (file: string, exports: Exports): Catalog['checkers'] =>
   addDefinitions(NONE, file, exports).checkers
 
-/** What the files of `schism check` define. @throws UsageError */
+/** Loads the definitions in the files passed to `schism check`. @throws UsageError */
 export const loadNamed = ({ ownFiles = {} }: Pick<JudgeInput, 'ownFiles'>): Promise<Definitions> =>
   withOwnPlugIns(NONE, ownFiles)
 
-/** What the user has named for this check, or else the files of the run that this process has loaded to execute it. */
+/** Loads the files that the user named for this check, or else the run's files that this process has already loaded. */
 const loadForRun = async (run: RunRecord, input: JudgeInput): Promise<Definitions> => {
   if (input.ownFiles !== undefined) return loadNamed(input)
   let all = NONE
@@ -151,6 +151,6 @@ export const findOwnWorkload = async (
     throw new UsageError(
       `${input.path}: the run was judged by your own checker ${missing}; add --plug-in FILE with the file that exports it`,
     )
-  // A checker that is newer than the run judges it too.
+  // Checkers that were added after the run apply too.
   return withOwnCheckers(workload, { checkers: listSuitable(workload, own.checkers) }, own)
 }

@@ -1,4 +1,4 @@
-/** The operations and checkers of a run, which follow from its record. */
+/** Derives the generators and checkers of a run from its record. */
 
 import type { Checker } from '../../checkers/core/checker.ts'
 import { answers } from '../../checkers/run/answers.ts'
@@ -57,7 +57,7 @@ const withoutClients: Checker = () => ({
 })
 
 const describeRequested = (run: RunRecord): Requested => ({
-  // A script has no rate to keep.
+  // Scripted calls have no target rate.
   rate: run.schedule.calls === undefined ? run.rate : 0,
   timeLimitS: run.timeLimitS,
   concurrency: run.concurrency,

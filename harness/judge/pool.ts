@@ -10,10 +10,10 @@ import { type CheckLimits, outOfMemory, outOfTime } from './limits.ts'
 import { withReasons } from './record.ts'
 import type { JudgeAnswer, Judged, JudgeStep, JudgeTask } from './worker.ts'
 
-/** A checker that exceeds its time limit by this factor is terminated. */
+/** A worker is terminated when a check has taken this multiple of its time limit. */
 const GRACE = 1.1
 
-/** Separate limits for reading a history and for reporting, which do not count towards the checkers' limit; ms. */
+/** The time limit for the steps before and after the checkers (reading the history, reporting), ms. */
 const AROUND_MS = 60_000
 
 export class JudgePool {
@@ -30,8 +30,8 @@ export class JudgePool {
   }
 
   /**
-   * Checks an input. Never throws because of its content. @throws UsageError for invalid options; an Error on a bug in
-   * a checker
+   * Checks an input. Bad content gives a verdict, not an exception.
+   * @throws UsageError for invalid options; an Error on a bug in a checker
    */
   async judge(input: JudgeInput, timeoutMs = this.limits.timeoutMs): Promise<Judged> {
     const { reportMode } = this

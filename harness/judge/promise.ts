@@ -30,12 +30,12 @@ export const findJudgedPromise = ({
 
 type Checkers = Readonly<Record<string, Checker>>
 
-/** How often the checkers of a note may poll their limits: about ten seconds. */
+/** The budget of a check that only produces notes, in polls of its limits: about ten seconds. */
 const NOTE_POLLS = 1000
 
 /**
- * Adds notes on what the promise allows. If all promised checkers pass, whatever a stronger one finds is allowed. That
- * checks the history twice, so only stored runs do it.
+ * Adds notes on anomalies that the promise allows. If all checkers of the promised level pass, any anomaly that a stronger
+ * checker finds is allowed. This checks the history twice, so only stored runs do it.
  * @param strongest the checkers of the workload's strongest level
  */
 export const noteAllowed = (promised: Checkers, strongest: Checkers, promise: string): Checkers => {
@@ -78,7 +78,7 @@ const nouns: Readonly<Record<string, string>> = {
 /** One note for each type of anomaly, such as "12 write skews, allowed at snapshot isolation". */
 const describeAllowed = (verdict: Verdict, promise: string): readonly string[] => {
   if (verdict.valid !== false) return []
-  // No promise allows the loss of an acknowledged write: the stronger checker means a late or unacknowledged one.
+  // No promise allows losing an acknowledged write, so here `lost` means a late or unacknowledged write.
   const types = new Set(verdict.anomalies.map(({ type }) => type).filter((type) => type !== 'lost'))
   const where = promise.endsWith('-once')
     ? `with ${promise} delivery`

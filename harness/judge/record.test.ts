@@ -27,7 +27,7 @@ test('a violation outranks an interrupt, which outranks an error, which outranks
   ])
 })
 
-test('a checker that a limit has stopped gets the code of that limit, whatever it says', () => {
+test("a checker stopped by a limit gets that limit's reason code, whatever its message", () => {
   const checkers: Record<string, Checker> = {
     hungry: (_, limits) =>
       limits.exceeded(2000) ? { valid: 'unknown', reason: 'anything' } : { valid: true },

@@ -1,4 +1,4 @@
-/** Runs checkers on a history and records their verdict. Stored runs, runs in memory and foreign files all come here. */
+/** Runs checkers on a history and records their verdict. Stored runs, in-memory runs and imported histories all use it. */
 import { type Checker, type Verdict, worst } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { explainNoSuccess } from '../../checkers/run/stats.ts'
@@ -66,7 +66,7 @@ export const makeVerdictRecord = (
   }
 }
 
-/** Adds what happened around the check, such as an infrastructure failure. A violation stays one. */
+/** Adds reasons from outside the check, such as an infrastructure failure. A violation remains a violation. */
 export const withReasons = (verdict: VerdictRecord, reasons: readonly Reason[]): VerdictRecord => ({
   ...verdict,
   ...conclude([...reasons, ...verdict.reasons], verdict.valid === false),

@@ -28,8 +28,8 @@ export interface ReportOptions {
 }
 
 /**
- * Reports a verdict. For a run that was checked by its workload's checkers, updates `verdict.json` and the report page.
- * A history from another tool has no folder for them. If they cannot be written, the verdict gets that as a reason.
+ * Reports a verdict. For a run that was checked by its workload's checkers, updates `verdict.json` and the report page. A
+ * history from another tool has no folder for them. A write error is added to the verdict's reasons.
  */
 export const reportVerdict = async (
   { path, choice, withActivity }: JudgeInput,
@@ -71,7 +71,7 @@ export const reportForeignHistory = (verdict: VerdictRecord, history: History): 
   ...briefly(undefined, verdict, history),
 })
 
-/** A run with its verdict. Its plan is undefined if it is damaged. */
+/** A run with its verdict. `run` is undefined if its record is damaged. */
 interface Reported {
   readonly folder: string
   readonly run: RunRecord | undefined
@@ -99,7 +99,7 @@ const readReplays = async (folder: string) => {
   }
 }
 
-/** What the nodes printed, above all around the proofs. */
+/** Reads the nodes' logs, giving priority to the lines around each proof. */
 export const readLogs = async (
   folder: string,
   run: RunRecord,

@@ -82,7 +82,7 @@ const chooseWithFile = async (
   const { model: name, hasRealTime: _, ...settings } = choice
   if (!isModelFile(name)) return chooseCheckers(choice)
   const { model, checkers } = await loadModelFile(name)
-  // A user's model does not tell which operations are reads, so each kind must have succeeded.
+  // We cannot tell which operations of a user's model are reads, so `stats` requires a success of each kind.
   if (model !== undefined) return { ...(await chooseCheckers(choice, model)), stats: stats() }
   if (Object.keys(settings).length > 0)
     throw new OptionError(`--model ${name}: your own checkers take no levels or other settings`)

@@ -30,7 +30,7 @@ test('a fault without effect does not count', () => {
   expect(situations.list()).toEqual(['no fault: vote'])
 })
 
-test('a situation yields its message type and its faults', () => {
+test('a situation can be parsed into its message type and its faults', () => {
   expect([messageKindOf('kill+slow: append'), faultsIn('kill+slow: append')]).toEqual([
     'append',
     ['kill', 'slow'],
@@ -38,7 +38,7 @@ test('a situation yields its message type and its faults', () => {
   expect(faultsIn('no fault: vote')).toEqual([])
 })
 
-test('situations are outcomes, warnings and changes of leader with the active faults', () => {
+test("a real system's situations pair the active faults with outcomes, warnings and leader changes", () => {
   const fault = (phase: string, more = {}) => ({ phase, episode: 0, targets: ['n1'], ...more })
   const observed = (primary: string) => ({ kind: 'primaries', primaries: [primary] })
   const rows: readonly Partial<HistoryEvent>[] = [

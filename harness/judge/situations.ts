@@ -60,8 +60,8 @@ export const faultsIn = (situation: string): readonly string[] => {
 }
 
 /**
- * The situations of a real system, whose messages schism cannot see. Answers, kinds of errors, changes of leader and
- * kinds of warnings in the logs take their place.
+ * Lists the situations of a real system. schism cannot see its messages, so it uses operation outcomes, error types, leader
+ * changes and log warnings instead.
  */
 export const listSituations = (history: History, lines: readonly LogLine[]): readonly string[] => {
   const situations = new Situations()
@@ -95,7 +95,7 @@ const readPrimaries = ({ process, f, value }: HistoryEvent): string | undefined 
 const kindOfLine = ({ text }: LogLine): string =>
   `log, ${(text.match(/\b[a-z]{3,}\b/gi) ?? []).slice(0, 12).join(' ')}`
 
-/** An outcome with the kind of its error: addresses, numbers and details do not count. */
+/** An operation's outcome and error type, without addresses, numbers and details. */
 const kindOf = ({ type, error }: HistoryEvent): string =>
   error === undefined
     ? type

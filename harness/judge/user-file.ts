@@ -1,7 +1,7 @@
 /**
- * Loads plug-ins from a user's TypeScript or JavaScript file. Node 20 runs no TypeScript, so it is bundled first.
- * `schism` means the modules that run here, so that a `DefiniteError` is the same class; other packages are looked for
- * beside the file, then among schism's own.
+ * Loads plug-ins from a user's TypeScript or JavaScript file. The file is bundled first, because Node 20 cannot run
+ * TypeScript. Imports of `schism` resolve to the running modules, so that both sides share classes such as `DefiniteError`.
+ * Other packages are resolved from the file first, then from schism's dependencies.
  */
 
 import { existsSync, readFileSync } from 'node:fs'
@@ -20,7 +20,7 @@ export const looksLikeFile = (word: string): boolean =>
 
 export type Exports = Readonly<Record<string, unknown>>
 
-/** What a TypeScript or JavaScript file exports. @throws UsageError naming the file and the line */
+/** Imports a TypeScript or JavaScript file. @throws UsageError naming the file and the line */
 export const importFile = async (path: string): Promise<Exports> => {
   const file = resolve(path)
   if (!existsSync(file)) throw new UsageError(`${path}: no such file`)
@@ -30,7 +30,7 @@ export const importFile = async (path: string): Promise<Exports> => {
 const root = resolve(import.meta.dirname, '..', '..')
 const extension = extname(import.meta.filename)
 
-/** Resolves the exports of the package `schism` to the modules that run here. */
+/** Resolves an export of the package `schism` to the running module. */
 export const findOwnModule = (name: string): string | undefined => {
   if (!/^schism(\/|$)/.test(name)) return undefined
   const { exports } = JSON.parse(readFileSync(pathInPackage('package.json'), 'utf8'))
@@ -39,7 +39,7 @@ export const findOwnModule = (name: string): string | undefined => {
   return module && join(root, module + extension)
 }
 
-/** Finds the file that an import in a user's file means. */
+/** Resolves an import in a user's file. */
 export const findPackage: NonNullable<BundleRequest['inside']> = async (name, from, find) =>
   findOwnModule(name) ?? (await find(name, from)) ?? find(name, join(root, 'package.json'))
 
@@ -72,7 +72,7 @@ const load = (path: string, text: string): Promise<Exports> =>
     throw new UsageError(`${path}: cannot be loaded: ${messageOf(error)}`)
   })
 
-/** What each kind of plug-in must have, with the types. */
+/** The required members of each kind of plug-in, and their types. */
 const members = {
   system: {
     summary: 'string',

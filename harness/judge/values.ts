@@ -1,5 +1,5 @@
 /**
- * Tests on the values of a history, to tell apart workloads with the same operation names. A set and a counter both
+ * Predicates on the values in a history. They tell apart workloads with the same operation names. A set and a counter both
  * have `add` and `read`, and some reads return a version beside the value, or everything ever written. Checked as a
  * register, such a history would show false violations.
  */
@@ -42,8 +42,8 @@ export const allResults = (
 ): boolean => every(valuesOf(history, names, OK), (value) => value === null || test(value))
 
 /**
- * Returns a test for values that may have been written: a scalar of the same type, since a store may corrupt values, or
- * an equal list or map, apart from keys that became strings.
+ * Returns a predicate for values that may have been written. A scalar only needs the right type, since a store may corrupt
+ * values. A list or map must be equal, except that its keys may have become strings.
  */
 const oneOf = (put: Iterable<unknown>): ((value: unknown) => boolean) => {
   const known = new Set<Primitive>()
@@ -74,7 +74,7 @@ export const readsListInputs = (history: History, put: string): boolean => {
 
 const LOOKED_AT = 8
 
-/** Whether a read returns the same value more than once, as rows that all hold the last write do. */
+/** Whether some read contains the same value twice, as when several rows all hold the last write. */
 export const repeatsValues = (history: History): boolean =>
   !allResults(
     history,
@@ -130,7 +130,7 @@ function* writtenIn(history: History): Generator<unknown, void, undefined> {
   for (const pair of valuesOf(history, ['cas'], INVOKE)) if (Array.isArray(pair)) yield* pair
 }
 
-/** Whether all client operations are lists of these micro-operations. @param except the name of operations that need not be */
+/** Whether all client operations are lists of these micro-operations. @param except an operation name to skip */
 export const hasOnlyMicroOperations = (
   history: History,
   names: readonly string[],

@@ -46,7 +46,7 @@ export type JudgeStep =
   | { readonly kind: 'begun' }
   /** The history is loaded; the checkers' time limit starts now. */
   | { readonly kind: 'loaded' }
-  /** The verdict if the check is terminated from now on. The time limit goes on. */
+  /** The verdict to use if the worker is terminated later. The time limit keeps running. */
   | { readonly kind: 'violation'; readonly verdict: VerdictRecord }
   | { readonly kind: 'verdict'; readonly verdict: VerdictRecord }
 
@@ -55,11 +55,11 @@ export interface Judged {
   /** Absent if no report was requested, or if the limits did not suffice for it. */
   readonly report?: ReportText
   readonly activity?: Activity
-  /** Of a growing history: whether it has the mark of a run's end. */
+  /** Set if a growing history has its end marker. */
   readonly hasEnded?: true
 }
 
-/** `wrongOption`: the options fit no input. */
+/** `wrongOption` is the message of an `OptionError`. */
 export type JudgeAnswer = Judged | { readonly wrongOption: string }
 
 const judgeTask = async (task: JudgeTask): Promise<Judged> => {

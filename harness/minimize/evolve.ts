@@ -1,8 +1,16 @@
 /**
- * Minimizes a violation that delta debugging cannot: one that needs luck, so that nearly every change loses it. Keeps a
- * population of runs that show the anomaly and plays random variants of them. A variant that shows it too replaces the oldest
- * run. Runs that need less luck have more such variants, so they take over, and then operations and faults can be removed.
- * This is a Moran process (Moran, "Random processes in genetics", 1958).
+ * Minimizes a violation that depends on lucky timing. Delta debugging fails on these, because nearly every change loses the
+ * violation.
+ *
+ * The search keeps a population of up to eight runs that show the anomaly, and executes random mutations of them. A mutation
+ * that also shows the anomaly joins the population and replaces the oldest run. Runs that depend less on luck have more
+ * surviving mutations, so they take over, and then operations and faults can be removed from them.
+ *
+ * For example, a kill must land in a narrow window during a partition. A mutation that lengthens the partition may widen the
+ * window, so that its descendants still fail after calls are removed.
+ *
+ * The search ends when a run is small or time runs out. It is modelled on the Moran process (Moran, "Random processes in
+ * genetics", 1958).
  */
 import type { RunRecord } from '../../results/run.ts'
 import { LARGEST_SEED } from '../../results/run-parameters.ts'
@@ -30,9 +38,9 @@ import type { Violation } from './violation.ts'
 
 export interface EvolveOptions {
   readonly system: System
-  /** Calls that prepare the others (`findSetUp`). */
+  /** The setup calls (`findSetUp`). */
   readonly setUp: readonly PlannedCall[]
-  /** Plays runs until one shows the anomaly; undefined if the time is up. */
+  /** Executes runs until one shows the anomaly; undefined if the time is up. */
   readonly findViolation: (runs: Iterable<RunRecord>) => Promise<Violation | undefined>
 }
 
@@ -122,7 +130,7 @@ const dropEpisode: Change = (run, { chance }) => {
   return withEpisodes(run, episodes.toSpliced(chance.int(0, episodes.length - 1), 1))
 }
 
-/** An episode lasts until the next one would have ended, instead of that one. */
+/** Replaces two adjacent episodes by one of them, stretched to span both. */
 const mergeEpisodes: Change = (run, { chance }) => {
   const { episodes } = run.schedule
   const place = chance.int(0, episodes.length - 2)
@@ -136,7 +144,7 @@ const mergeEpisodes: Change = (run, { chance }) => {
 const dropBeginning: Change = (run, { chance }) =>
   withoutInitialDelay(withinSpan(run, rounded(run.timeLimitS * chance.float() ** 2), Infinity))
 
-/** A time from 1 ms to 0.5 s, earlier or later; s. */
+/** A log-uniform shift of 1 ms to 0.5 s in either direction; s. */
 const drawShift = (chance: Random): number => chance.pick([-0.001, 0.001]) * 500 ** chance.float()
 
 const shifted = (at: number, by: number): number => rounded(Math.max(0, at + by))

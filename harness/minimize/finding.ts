@@ -40,8 +40,9 @@ interface StoreOptions {
 }
 
 /**
- * Adds the finding to the folder of its run, and to the folder of findings, if any. A run in memory is repeated for
- * that, also after an interrupt. @throws StoreError, EnvironmentError if it cannot be stored
+ * Writes the finding into its run's folder, and copies it to the findings folder, if any. An in-memory run has no files, so
+ * it is executed again, even after an interrupt.
+ * @throws StoreError, EnvironmentError if it cannot be stored
  */
 export const storeFinding = async (
   { first, smallest, shrinkMs }: { first: Violation; smallest: Violation; shrinkMs: number },
@@ -96,7 +97,10 @@ export const makeFinding = (
 export const isSeeded = ({ options }: FindingPlan): boolean =>
   options.bug !== undefined && options.bug !== 'none'
 
-/** The folder name of a finding: the seeded bug, or its workload, anomaly and seed. In the machine, many plans share a seed. */
+/**
+ * The folder name of a finding: the seeded bug, or its workload, anomaly and seed. In the virtual machine many plans share a
+ * seed, so the name ends with a digest of the plan.
+ */
 export const nameFinding = (plan: FindingPlan): string => {
   const name = `${plan.workload}-${plan.violates.anomaly}-${plan.seed}`
   if (plan.machine)
@@ -115,7 +119,7 @@ export const formatPlan = ({ schedule, ...around }: FindingPlan): string => {
   return `${before},\n  "schedule": {\n${lists.join(',\n')}\n  }\n}\n`
 }
 
-/** Copies what a finding needs from its run's folder. The copy names no path of this machine. @throws StoreError */
+/** Copies a finding's files from its run's folder, leaving out this host's paths. @throws StoreError */
 export const copyFinding = (
   { folder, run, verdict }: Pick<Finding, 'folder' | 'run' | 'verdict'>,
   to: string,

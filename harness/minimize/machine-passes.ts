@@ -1,6 +1,6 @@
 /**
- * Passes for runs that are exact but take seconds, as in the deterministic machine. Each candidate runs once, several
- * at a time, and the boldest come first: they are the quickest to run and gain the most.
+ * Passes for runs that are deterministic but take seconds, as in the virtual machine. Each candidate runs once, several at a
+ * time. The smallest candidates come first, because they run fastest and gain the most.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { MOST_DELAY_US } from '../../results/machine.ts'
@@ -24,13 +24,13 @@ import { measureRun, SMALL, weigh } from './size.ts'
 import type { Violation } from './violation.ts'
 
 const MOST_EPISODES = 2
-/** If the run stays large, the candidates get up to this many disturbances. */
+/** If the run stays large, candidates are tried with up to this many seeds, each of which perturbs the timing differently. */
 const MOST_SEEDS = 16
 const RACE_SEEDS = 8
 
 type Step = (found: Violation) => readonly RunRecord[]
 
-/** Keeps the first smaller candidate of these steps. @param seedOffset gives the candidates another disturbance */
+/** Keeps the first candidate of these steps that reproduces and is smaller. @param seedOffset changes the timing */
 const keepFirstOf = (minimizer: Minimizer, steps: readonly Step[], seedOffset: number) => {
   const scripted = toScript(minimizer.best)
   const seeded = { ...scripted, run: { ...scripted.run, seed: scripted.run.seed + seedOffset } }
@@ -68,7 +68,7 @@ export const machineStrategy: Strategy = {
   isSmaller: (found, best) => weigh(found) < weigh(best),
 }
 
-/** Whether a run has the faults of another one and some of its calls. If that one was valid, this one is not worth playing. */
+/** Whether a run has the same faults as another run and a subset of its calls. If that run was valid, this one is skipped. */
 const isPartOf = ({ seed, schedule, machine }: RunRecord, other: RunRecord): boolean => {
   if (!isDeepStrictEqual(machine?.disturbance, other.machine?.disturbance)) return false
   if (seed !== other.seed || !isDeepStrictEqual(schedule.episodes, other.schedule.episodes))
@@ -89,7 +89,10 @@ const toScript = (found: Violation): Violation => {
   return { ...found, calls, run: withCalls(timed, calls) }
 }
 
-/** Keeps the calls of the proof, filled up to a size with others near them; first with the faults of that time only, then with all. */
+/**
+ * Keeps the calls of the proof, and adds the nearest other calls up to each size. Tries each size first with only the faults
+ * that are active around that time, then with all faults.
+ */
 const keepProof =
   (...sizes: readonly number[]): Step =>
   (found) => {
@@ -113,13 +116,13 @@ const keepProof =
       .map((candidate) => withSetUp(candidate, findSetUp(calls)))
   }
 
-/** Calls that begin within this time may race with each other, and those that are `APART_S` apart do not; s. */
+/** Calls that begin within `RACE_S` of each other may race; calls that are `APART_S` apart do not; s. */
 const RACE_S = 0.02
 const APART_S = 0.1
 
 /**
- * In a busy run, two calls of the proof meet by chance. These variants make each such pair meet on purpose, and move the other
- * calls out of the way. Both clients read first, because opening a connection would delay them.
+ * In a busy run, two calls of the proof race by chance. These variants make each such pair race on purpose, and move the
+ * other calls out of the way. Both clients read first, so that opening a connection does not delay the racing calls.
  */
 const isolateRace: Step = (found) => {
   const { run, calls } = found
@@ -154,8 +157,8 @@ const isolateRace: Step = (found) => {
 const WRITE_S = 0.04
 
 /**
- * Without faults, a stale read needs a replica that lags, which in a busy run happens by chance. These variants give one node the
- * longest delay on purpose, repeat the last write of the proof elsewhere, and then read at that node again and again.
+ * Without faults, a stale read needs replica lag, which in a busy run happens by chance. These variants give one node the
+ * maximum delay, repeat the last write of the proof on another node, and then poll the lagging node with reads.
  */
 const chaseWrite: Step = (found) => {
   const { run, calls } = found
@@ -194,10 +197,10 @@ const chaseWrite: Step = (found) => {
   })
 }
 
-/** Tries the small runs of a race with other seeds, and so with other delays. They are quicker than large runs, and gain more. */
+/** Retries the small race candidates with other seeds, and so other delays. They run faster than large ones, and gain more. */
 const reseedRace: Step = (found) => {
   const isolated = isolateRace(found)
-  // If a fault is needed, the calls that are close together have probably met by chance.
+  // If a fault is needed, the calls that are close together are probably a coincidence.
   if (isolated.length === 0 || found.run.schedule.episodes.length > 0) return []
   const runs = [...isolated, ...keepProof(SMALL.operations)(found).slice(0, 1)]
   return Array.from({ length: RACE_SEEDS }, (_, nth) =>

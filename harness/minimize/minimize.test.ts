@@ -31,12 +31,12 @@ const keep = async (kept: string): Promise<void> => {
   candidates.removeFoldersExcept(join(root, kept))
 }
 
-test('a kept run of the store becomes the latest', async () => {
+test('the run that is kept in the store is marked as the latest', async () => {
   await keep('store/first')
   expect(readlinkSync(join(root, 'store/latest'))).toBe('first')
 })
 
-test('nothing is written beside a received run', async () => {
+test('nothing is written next to a run that is outside the store', async () => {
   await keep('downloads/got')
   expect(readdirSync(join(root, 'downloads'))).toEqual(['got'])
 })

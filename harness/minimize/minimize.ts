@@ -46,17 +46,17 @@ export interface MinimizeOptions {
 }
 
 export interface Minimized extends Finding {
-  /** Runs that were executed for it. */
+  /** The number of candidate runs that were executed. */
   readonly candidates: number
-  /** In real time: how often the smallest run showed the anomaly again. */
+  /** For nondeterministic backends: how often the smallest run reproduced the anomaly. */
   readonly repeated?: ViolationShare
 }
 
-/** Limit for the checkers of a simulated candidate, ms. One that takes longer is no simplification. */
+/** Time limit for checking a simulated candidate, ms. A candidate that takes longer to check is not simpler. */
 const CANDIDATE_CHECK_MS = 3000
-/** After so many failures of the infrastructure in a row, the next run would fail too. */
+/** Minimizing stops after this many infrastructure failures in a row, because the next run would probably fail too. */
 const MOST_FAILURES = 3
-/** In real time, the last part of the time is for repeating the smallest run. */
+/** On a nondeterministic backend, this share of the time is reserved for repeating the smallest run. */
 const REPETITIONS = { runs: 5, share: 0.3 }
 
 /** @throws StoreError, EnvironmentError if the smallest run cannot be stored */
@@ -110,7 +110,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   }
 }
 
-/** Candidates have a schedule of their own, so the parameters that made the first one no longer apply. */
+/** Candidates have explicit schedules, so this drops the parameters that generated the original schedule. */
 const withScheduleOnly = (violation: Violation): Violation => {
   const { template: _, quietTimeS: __, faultIntervalS: ___, ...run } = violation.run
   return { ...violation, run }
@@ -167,13 +167,13 @@ export class ExecutedCandidates implements Candidates {
     return isPossible(run, this.options.catalog)
   }
 
-  /** Removes the stored candidates, and makes the one that stays the latest run. */
+  /** Removes the stored candidates except `kept`, and marks `kept` as the latest run. */
   removeFoldersExcept(kept: string | undefined): void {
     const folders = this.folders.splice(0)
     for (const folder of folders)
       if (folder !== kept) rmSync(folder, { recursive: true, force: true })
     if (kept === undefined || !existsSync(kept)) return
-    // A received run lies outside the store of the candidates, in a folder that schism must not write to.
+    // A run from someone else is outside the store, in a folder that schism must not write to.
     const isInStore = folders.some((folder) => resolve(folder, '..') === resolve(kept, '..'))
     if (isInStore) pointLatest(dirname(kept), basename(kept))
   }
@@ -183,7 +183,7 @@ export class ExecutedCandidates implements Candidates {
     this.options.printLine(
       `${describeRun(spec)}: ${isShown === undefined ? describeResult(result) : known}`,
     )
-    // A fault that fails belongs to this candidate, and says nothing about the next one.
+    // A failed fault is specific to this candidate, so it does not count as an infrastructure failure.
     const isBroken = errorsOf(result.verdict).some(({ code }) => code !== 'fault-failed')
     this.failures = isBroken && !isShown ? this.failures + 1 : 0
   }

@@ -1,7 +1,9 @@
 /**
- * The minimizer has one loop: it executes candidates until one shows the same anomaly, and continues with that one.
- * Passes make the candidates. Which passes there are depends on what a run costs and on whether it repeats exactly:
- * see `simulation-passes.ts`, `machine-passes.ts` and `real-time-passes.ts`.
+ * Shrinks a failing run to a smaller run with the same type of anomaly. The search is greedy: passes propose smaller
+ * candidates, and the minimizer executes them until one reproduces the anomaly, then continues from that candidate.
+ *
+ * The passes depend on what a run costs and on whether it is deterministic: see `simulation-passes.ts`, `machine-passes.ts`
+ * and `real-time-passes.ts`.
  */
 import type { RunRecord } from '../../results/run.ts'
 import { LARGEST_SEED } from '../../results/run-parameters.ts'
@@ -11,12 +13,12 @@ import type { Violation } from './violation.ts'
 /** One step of minimizing. */
 export type Pass = (minimizer: Minimizer) => Promise<unknown>
 
-/** Smaller variants of a run, the boldest first. */
+/** Returns smaller variants of a run, the largest reduction first. */
 export type Reduction = (run: RunRecord) => readonly RunRecord[]
 
 export interface Strategy {
   readonly passes: readonly Pass[]
-  /** Whether a candidate is not worth a run, because this other one did not show the anomaly. */
+  /** Whether to skip `candidate` because `failed` did not reproduce the anomaly. */
   isRuledOut?(candidate: RunRecord, failed: RunRecord): boolean
   /** Whether a candidate that shows the anomaly replaces the best one; absent: always. */
   isSmaller?(found: Violation, best: Violation): boolean
@@ -90,12 +92,12 @@ export class Minimizer {
     this.until = until
   }
 
-  /** Lets candidates run again that have failed before. */
+  /** Allows candidates that did not reproduce the anomaly to run again. */
   forgetFailures(): void {
     this.failed = []
   }
 
-  /** The loop: executes runs until one shows the anomaly and is wanted, or the time is over. @param runs may be endless */
+  /** Executes runs until one shows the anomaly and passes `isWanted`, or time runs out. @param runs may be endless */
   async find(
     runs: Iterable<RunRecord>,
     isWanted = (_: Violation) => true,
@@ -153,9 +155,15 @@ export class Minimizer {
   }
 
   /**
-   * Delta debugging on a list (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002):
-   * removes halves, then quarters, and at last single elements.
-   * @param wholeSeeds seeds for all parts of one size together. There are few large parts, so each gets more seeds
+   * Removes the elements of a list that the anomaly does not need. Tries removing each half, then each quarter, and finally
+   * each single element, and keeps every removal that still reproduces the anomaly.
+   *
+   * For example, if only c of [a, b, c, d] is needed: removing [a, b] works, removing [c, d] fails, removing c fails, and
+   * removing d works. A list of n elements takes O(n) candidates, because each chunk size gets only one sweep.
+   *
+   * This is a simplified form of delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing
+   * Input", 2002).
+   * @param wholeSeeds the seeds shared by all chunks of one size. There are few large chunks, so each gets more seeds
    */
   async removeParts<T>(
     list: (run: RunRecord) => readonly T[],

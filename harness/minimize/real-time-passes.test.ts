@@ -54,7 +54,7 @@ test('a candidate that shows the anomaly in every second run is kept', async () 
   expect(small.faults).toEqual(['third'])
 })
 
-test('a violation without faults loses all of them at once', async () => {
+test('if a violation needs no faults, the first candidate removes all of them', async () => {
   const { faults, executed } = await minimize(() => true)
   expect([faults, executed[0]!.schedule.episodes]).toEqual([[], []])
 })

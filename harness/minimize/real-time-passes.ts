@@ -8,7 +8,7 @@ import { round } from '../schedule/times.ts'
 import type { Pass, Reduction, Strategy } from './minimizer.ts'
 import { withCalls, withEpisodes } from './reductions.ts'
 
-/** A candidate that shows the anomaly in half of its runs is rejected once in four times. */
+/** With two rounds, a candidate that reproduces half of the time is wrongly rejected with probability 1/4. */
 export const ROUNDS = 2
 
 const SHORTEST_S = 2
@@ -16,7 +16,7 @@ const FEWEST_CLIENTS = 2
 /** Time before the first fault and after the last one, s. */
 const AROUND_S = { before: 1, after: 2 }
 
-/** A run that lists its calls needs all its time and clients. */
+/** Halves a parameter. Scripted runs are skipped, because their calls need the full time and all clients. */
 const halve =
   (name: 'timeLimitS' | 'concurrency', least: number): Reduction =>
   (run) => {
@@ -39,7 +39,7 @@ const withoutDelays = (run: RunRecord): RunRecord | undefined => {
   return { ...run, schedule: { episodes: moved }, timeLimitS: Math.ceil(end) }
 }
 
-/** All candidates run once before any is repeated: what is found first makes the others shorter. */
+/** One round. Every candidate runs once before any is retried, because an early success makes the others shorter. */
 const reduceOnce: Pass = async (minimizer) => {
   minimizer.forgetFailures()
   const { run } = minimizer.best
@@ -60,6 +60,6 @@ const describe = ({ schedule, timeLimitS, concurrency }: RunRecord) => [
 
 export const realTimeStrategy: Strategy = {
   passes: Array(ROUNDS).fill(reduceOnce),
-  // Several ways may lead to the same candidate.
+  // Different reductions may produce the same candidate.
   isRuledOut: (candidate, failed) => isDeepStrictEqual(describe(candidate), describe(failed)),
 }

@@ -42,7 +42,7 @@ test('the time limit follows the remaining calls and episodes', () => {
 })
 
 describe('fewer clients', () => {
-  test('end with a single client, and never add clients', () => {
+  test('repeated reduction ends with a single client, and never adds clients', () => {
     let smallest = run
     for (let steps = 0; steps < 50; steps++) {
       const [next] = fewerClients(smallest)
@@ -55,7 +55,7 @@ describe('fewer clients', () => {
   })
 
   test('clients of the same node are merged first', () => {
-    // Of nine clients the seven highest are idle, then six joins one, on the second of five nodes.
+    // First the idle clients 7 and 8 go. Then client 6 merges into client 1, because both use the second of five nodes.
     expect(fewerClients(run)[0]).toMatchObject({ concurrency: 7 })
     expect(threads(fewerClients(run)[1]!)).toEqual([1, 1, 3])
   })
@@ -67,7 +67,7 @@ test('smaller clusters have a size that the system supports, and more than one n
   expect(sizes).toEqual(smaller.map((size) => [size, size]))
 })
 
-test('simpler targets have fewer names, or a word for fewer nodes', () => {
+test('simpler targets have fewer names, or a keyword that selects fewer nodes', () => {
   expect(plans(simplerTargets(run))).toEqual([{ targets: ['n2'] }, { targets: ['n1'] }])
   const all = withEpisodes(run, [{ ...kill, plan: { targets: { role: 'server', pick: 'all' } } }])
   const picks = ['one', 'minority', 'majority']
@@ -77,14 +77,14 @@ test('simpler targets have fewer names, or a word for fewer nodes', () => {
   expect(simplerTargets(withEpisodes(run, [{ ...kill, plan: { targets: 'primary' } }]))).toEqual([])
 })
 
-test('a fault on some packets can become one on all packets', () => {
+test('a fault that hits some packets is changed to hit all packets', () => {
   const loss = { at: 1, for: 1, fault: 'loss', plan: { links: { of: 'primary' }, percent: 40 } }
   const [sure] = certainFaults(withEpisodes(run, [kill, loss]))
   expect(sure!.schedule.episodes[1]!.plan).toEqual({ links: { of: 'primary' }, percent: 100 })
   expect(certainFaults(sure!)).toEqual([])
 })
 
-test('options that hunts vary get smaller, the smallest first, and others stay', () => {
+test('an option that hunts vary is tried with smaller values, the smallest first', () => {
   const values = smallerOptions(run, raft).map(({ options }) => options['snapshot-after'])
   const drawn = raft.options['snapshot-after']!.drawn!.map(Number).filter((value) => value < 100)
   expect(values.slice(0, drawn.length).map(Number)).toEqual(drawn.toSorted((a, b) => a - b))
@@ -110,7 +110,7 @@ describe('time', () => {
     }
   })
 
-  test('a run can start without delay', () => {
+  test('the idle time before the first call is removed', () => {
     const begun = withoutInitialDelay(run)
     expect([times(begun), begun.schedule.episodes[0]!.at]).toEqual([[0.05, 0.55, 6.05], 1.05])
     expect(withoutInitialDelay(begun)).toEqual(begun)

@@ -55,14 +55,14 @@ export const withCalls = (run: RunRecord, calls: readonly PlannedCall[]): RunRec
 export const findProofCalls = ({ calls, anomaly }: Violation): readonly PlannedCall[] =>
   calls.filter(({ index }) => anomaly.ops.includes(index))
 
-/** The first calls, if they are of a kind that never comes again: they prepare the others, as `open` does in a bank. */
+/** The setup calls, such as a bank's `open`: the leading calls of an operation that never occurs again. */
 export const findSetUp = (calls: readonly PlannedCall[]): readonly PlannedCall[] => {
   const count = calls.findLastIndex(({ f }) => f === calls[0]!.f) + 1
   const first = calls.slice(0, count)
   return count < calls.length && first.every(({ f }) => f === calls[0]!.f) ? first : []
 }
 
-/** Makes one of these calls before everything else, unless the run still has one of their kind. */
+/** Prepends the last setup call, unless the run still begins with one or has triggered episodes. */
 export const withSetUp = (run: RunRecord, setUp: readonly PlannedCall[]): RunRecord => {
   const last = setUp.at(-1)
   if (last === undefined || run.schedule.calls?.[0]?.f === last.f) return run
@@ -72,8 +72,8 @@ export const withSetUp = (run: RunRecord, setUp: readonly PlannedCall[]): RunRec
 }
 
 /**
- * A variant with a few random calls from around the moments at which faults begin and end, or the proof's calls are made. The calls
- * move closer to these moments.
+ * A variant that keeps only a few random calls near the start or end of a fault, or near a call of the proof. It may also
+ * move them closer to those moments.
  */
 export const gatherAtFaults = (
   run: RunRecord,
@@ -241,7 +241,7 @@ export const simplerTargets = (run: RunRecord): readonly RunRecord[] =>
     ),
   )
 
-/** Target words, from few nodes to many. */
+/** Target keywords, from the fewest nodes to the most. */
 const targetWords = ['one', 'minority', 'majority', 'all']
 
 /** Variants of a plan in which one list is shorter by one element, or one target word means fewer nodes. */
@@ -306,7 +306,7 @@ export const withoutInitialDelay = (run: RunRecord): RunRecord => {
   return first > SHORTEST_S ? startSooner(run, 0, first - SHORTEST_S) : run
 }
 
-/** Moves everything after a moment forward by `by` s. */
+/** Moves everything after the time `from` earlier by `by` s, or later if `by` is negative. */
 const startSooner = (run: RunRecord, from: number, by: number): RunRecord => {
   const moved = (at: number): number => rounded(at > from ? at - by : at)
   const { episodes, calls = [] } = run.schedule

@@ -22,7 +22,7 @@ const following = () => {
   }
 }
 
-/** As if it had been made small: with so many of its calls, and so many faults. */
+/** Fakes a minimized run with this many calls and faults. */
 const cut = async (found: Violation, operations: number, faults = 0): Promise<Violation> => {
   const { run, calls } = found
   const episodes = Array.from({ length: faults }, () => run.schedule.episodes[0]!)
@@ -34,7 +34,7 @@ const cut = async (found: Violation, operations: number, faults = 0): Promise<Vi
   }
 }
 
-test('if one run stays large, other runs with the same violation are minimized; the smallest counts', async () => {
+test('if one run stays large, other runs with the same violation are minimized until one is small', async () => {
   const sizes = [40, 15, 30, 8, 1]
   const tried: Violation[] = []
   const { first, smallest } = await minimizeSeveralRuns(found, {
@@ -52,7 +52,7 @@ test('if one run stays large, other runs with the same violation are minimized; 
   expect(new Set(tried.map(({ run }) => run.seed)).size).toBe(4)
 })
 
-test('each run gets part of the time, and the smallest result counts', async () => {
+test('each run gets part of the time, and the smallest result is returned', async () => {
   let now = 0
   const untils: number[] = []
   const { smallest } = await minimizeSeveralRuns(found, {
@@ -70,7 +70,7 @@ test('each run gets part of the time, and the smallest result counts', async () 
   expect(smallest.calls).toHaveLength(21)
 })
 
-test('faults count too: few operations with many faults are not small', async () => {
+test('a run with few operations but many faults does not count as small', async () => {
   const sizes = [
     [9, 7],
     [20, 0],

@@ -35,27 +35,27 @@ const MOST_SEEDS = 32
 const FEWEST_SEEDS = 4
 /** Delta debugging gets this share of the time, and random variants the rest. */
 const SYSTEMATIC_SHARE = 1 / 3
-/** Once the run is small, delta debugging gets this share of the rest. Choosing a reliable variant needs time too. */
+/** The second round of delta debugging gets this share of the remaining time. The rest is for choosing a reliable variant. */
 const POLISH_SHARE = 0.5
-/** No candidate gets more than this share of the time, so that one that is slow or wrong does not use it up. */
+/** No candidate gets more than this share of the time, so that one slow or hopeless candidate cannot use it all. */
 const MOST_SHARE = 1 / 12
 /** The earliest possible end of a run is searched to this precision, s. */
 const END_PRECISION_S = 0.25
-/** Lengths of the last part of a run that may suffice, s. */
+/** Tries keeping only the last part of a run, with these lengths, s. */
 const TAILS_S = [0.5, 1, 2, 4]
 /** Simulated time to spend on a subset of the calls before giving up on it, over all seeds; s. */
 const PATIENCE_S = 150
-/** So few calls are cheap to simulate, so more seeds are worth trying; simulated s. */
+/** Subsets of at most this many calls are cheap, so they get more simulated time (s), and thus more seeds. */
 const FEW = { calls: 12, patienceS: 3000 }
 /** Calls on the same keys within this time of the proof are probably relevant, s. */
 const NEAR_S = 0.1
-/** Seeds for measuring how reliably a run reproduces, and factors by which it may become slower for that. */
+/** The seeds tried to measure reliability, how many of them should reproduce, and the slowdown factors to try. */
 const STEADY_SEEDS = 16
 const RELIABLE_SEEDS = 12
 const STRETCHES = [1, 2, 4, 8]
-/** One in so many calls may suffice. */
+/** Tries keeping every nth call, for these values of n. */
 const THINNED = [64, 16, 4, 2]
-/** Numbers of final calls that may suffice. */
+/** Tries keeping only the last n calls, for these values of n. */
 const LAST = [8, 16, 32, 64]
 
 /** From here on, clients repeat their recorded calls instead of running the workload. */
@@ -68,8 +68,8 @@ const useRecordedCalls: Pass = async (minimizer) => {
 const setUpOf = ({ first }: Minimizer): readonly PlannedCall[] => findSetUp(first.calls)
 
 /**
- * Ends the run as early as possible, and then starts it as late as possible, so that all further candidates are quick.
- * An earlier end changes nothing before it, so the same seed suffices.
+ * Finds the earliest end of the run by binary search, then cuts its beginning, so that all later candidates are fast. Ending
+ * earlier changes nothing before the end, so one seed is enough for that search.
  */
 const cutTime: Pass = async (minimizer) => {
   let [tooEarly, end] = [0, minimizer.best.run.schedule.calls?.at(-1)?.at ?? 0]

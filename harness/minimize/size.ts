@@ -34,7 +34,7 @@ export const measureExcess = (violation: Violation): number => {
   return Math.max(0, operations - SMALL.operations) + faults
 }
 
-/** Orders any two runs. One fault counts as much as five operations; the duration decides between runs of the same size. */
+/** A size for ranking runs. A fault episode counts as five operations, and earlier calls and faults break ties. */
 export const weigh = ({ run: { schedule }, calls }: Violation): number => {
   const { episodes, calls: planned = calls } = schedule
   const times = [

@@ -1,4 +1,4 @@
-/** A run that breaks a promise, with what the minimizer needs to vary it. */
+/** A run that violates its model, with the data that the minimizer needs to vary it. */
 import type { FoundAnomaly, RunRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import type { RunResult } from '../executor/executor.ts'

@@ -1,4 +1,4 @@
-/** The content of a program's disk, and the writes that lead to it. */
+/** The in-memory contents of a program's disk, and the writes that change them. */
 
 export type Write =
   | { readonly kind: 'put'; readonly name: string; readonly value: unknown }

@@ -28,7 +28,7 @@ const synced = (journal: Journal): Promise<void> => new Promise((done) => journa
 const size = (): number => statSync(path).size
 const emptied = (): void => writeFileSync(path, '')
 
-/** What a program reads. */
+/** Everything that a program can read from its storage. */
 type Seen = Readonly<Record<string, unknown>>
 const seen = (storage: Pick<Storage, 'get' | 'entries'>): Seen =>
   Object.fromEntries(
@@ -38,7 +38,7 @@ const seen = (storage: Pick<Storage, 'get' | 'entries'>): Seen =>
     ]),
   )
 
-/** The same, opened anew. */
+/** Reopens the journal and returns its contents. */
 const reopened = (): Seen => {
   const journal = new Journal(folder)
   const content = seen(journal)
@@ -46,7 +46,7 @@ const reopened = (): Seen => {
   return content
 }
 
-/** What a disk is, in the plainest words. */
+/** A minimal in-memory model of the storage. */
 class Model {
   private readonly values: Record<string, Json> = {}
   private readonly logs: Record<string, Json[]> = { a: [], b: [] }
@@ -85,11 +85,11 @@ const write: fc.Arbitrary<Step> = fc.oneof(
   })),
 )
 
-/** JSON knows no negative zero. */
+/** Round-trips through JSON, which turns -0 into 0. */
 const asJson = (content: Seen): unknown => JSON.parse(JSON.stringify(content))
 
 describe('a journal', () => {
-  it('reads and reads again what a plain disk would hold, however often it is written anew', () => {
+  it('matches an in-memory model, both live and after reopening, however often it is compacted', () => {
     fc.assert(
       fc.property(
         fc.array(write, { maxLength: 60 }),
@@ -110,7 +110,7 @@ describe('a journal', () => {
     )
   })
 
-  it('keeps the writes before the one in which it was cut, at every byte', () => {
+  it('recovers all complete writes when the file is truncated at any byte', () => {
     const journal = new Journal(folder)
     const states = [{ at: 0, content: seen(journal) }]
     const keep = (): void => {
@@ -134,7 +134,7 @@ describe('a journal', () => {
     }
   })
 
-  it('loses nothing that was synced when the power fails, and a tail of the rest', async () => {
+  it('keeps all synced writes and a prefix of the unsynced ones after a power failure', async () => {
     const plan = fc.array(fc.oneof(write, fc.constant('sync' as const)), { maxLength: 40 })
     await fc.assert(
       fc.asyncProperty(plan, fc.double({ min: 0, max: 1, noNaN: true }), async (steps, chance) => {
@@ -160,7 +160,7 @@ describe('a journal', () => {
     )
   })
 
-  it('writes on after a torn line as if it had never been', () => {
+  it('discards a torn last line and appends correctly after it', () => {
     const journal = new Journal(folder)
     journal.append('a', 1)
     journal.append('a', 2)
@@ -172,7 +172,7 @@ describe('a journal', () => {
     expect(reopened()).toMatchObject({ 'log a': [1, 3] })
   })
 
-  it('refuses a file in which somebody changed a byte, but for the last one', () => {
+  it('rejects a file with a bit flipped in any byte before the final newline', () => {
     const journal = new Journal(folder)
     for (const record of [1, 2, 3]) journal.append('a', record)
     journal.close()
@@ -185,7 +185,7 @@ describe('a journal', () => {
     }
   })
 
-  it('is written anew when it grows, and a try that was cut short does not count', () => {
+  it('is compacted when it grows, and ignores the file left by an interrupted compaction', () => {
     const journal = new Journal(folder, 1000)
     for (let n = 0; n < 1000; n++) journal.put('a', n)
     expect(size()).toBeLessThan(1200)
@@ -195,7 +195,7 @@ describe('a journal', () => {
     expect(reopened()).toMatchObject({ 'value a': 999 })
   })
 
-  it('calls back in the order of the syncs, one fsync for those that wait', async () => {
+  it('runs sync callbacks asynchronously and in order', async () => {
     const journal = new Journal(folder)
     const order: number[] = []
     journal.put('a', 1)

@@ -1,10 +1,10 @@
 /**
- * A node's disk as one file. Each write appends a line with a checksum; reading all lines restores the content. The
- * kernel has a write before the program goes on, so a kill loses nothing. `sync` is an fsync, which several callers may
- * share. A power failure may leave an incomplete last line, which does not count. Any other damaged line is an error:
- * starting with what is left would break promises.
+ * Stores a node's disk as one append-only file. Each write appends a checksummed line, and replaying the lines restores the
+ * contents. A write reaches the kernel before the program continues, so killing the process loses nothing. `sync` is an
+ * fsync that several callers may share (group commit). A power failure may leave a torn last line, which is discarded. Any
+ * other damaged line is an error, because starting from the remaining data could lose acknowledged writes.
  *
- * Everything but fsync blocks the process: a frozen disk freezes the node, and an error ends it.
+ * All I/O except the fsync in `sync` blocks the process: a stalled disk stalls the node, and an I/O error crashes it.
  */
 import { createHash } from 'node:crypto'
 import {
@@ -24,7 +24,7 @@ import { Content, type Write } from './content.ts'
 
 /** Shorter files are not compacted. */
 const COMPACT_FROM = 1024 * 1024
-/** The file is compacted when it has grown this many times. */
+/** The file is compacted when it has grown by this factor. */
 const COMPACT_GROWTH = 4
 
 const NAME = 'journal'
@@ -154,7 +154,7 @@ const decode = (line: Buffer): Write | undefined => {
   return isWhole ? (JSON.parse(text.toString()) as Write) : undefined
 }
 
-/** Including a space. */
+/** Includes the space after the checksum. */
 const CHECKSUM_LENGTH = 9
 
 const checksum = (text: string | Buffer): string =>

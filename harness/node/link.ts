@@ -1,23 +1,23 @@
 /**
- * One node's connection to another, opened when there is something to send. What cannot be sent now is dropped, because
- * programs expect a network that loses messages. A connection without answers is closed, so that the end of a partition
- * shows within a second.
+ * A connection from one node to another, opened on demand. A message that cannot be sent now is dropped, because programs
+ * expect a lossy network. A connection that gets no acknowledgements is closed and later reopened, so that traffic resumes
+ * within a second after a partition heals.
  */
 import { connect, type Socket } from 'node:net'
 import { monotonicMs } from '../clock.ts'
 import type { Message } from '../plugin/program.ts'
 import { encode } from './wire.ts'
 
-/** How long the other end may take to answer. */
+/** How long to wait for an acknowledgement before closing the connection. */
 const PATIENCE_MS = 500
 /** The wait before a reconnection, which doubles each time. */
 const RETRY_MS = { from: 20, to: 320 }
-/** Messages beyond this many waiting bytes are dropped. */
+/** New messages are dropped while more than this many bytes are waiting to be sent. */
 const BACKLOG = 4 * 1024 * 1024
 
 export class Link {
   private socket: Socket | undefined
-  /** Set while a message has no answer. */
+  /** The timeout that runs while a message is unacknowledged. */
   private patience: NodeJS.Timeout | undefined
   private notBefore = 0
   private retryMs = RETRY_MS.from
@@ -47,7 +47,7 @@ export class Link {
       this.retryMs = RETRY_MS.from
       this.stopWaiting()
     })
-    // `close` follows.
+    // Every error is followed by a `close` event, which handles it.
     socket.on('error', () => {})
     socket.on('close', () => {
       this.socket = undefined
@@ -63,7 +63,7 @@ export class Link {
     this.patience = undefined
   }
 
-  /** If this node itself was frozen, it first reads the answers that have arrived. */
+  /** Lets pending I/O run first: if this node was paused, an acknowledgement may already be waiting in the socket. */
   private closeIfSilent(): void {
     const { patience, socket } = this
     setImmediate(() => {

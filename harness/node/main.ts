@@ -5,7 +5,7 @@ import type { OptionValues } from '../plugin/options.ts'
 import type { System } from '../plugin/system.ts'
 import { NodeProcess } from './world.ts'
 
-/** The container's one argument, as JSON. */
+/** The container's only command-line argument, passed as JSON. */
 export interface NodeArguments {
   readonly node: Peer
   readonly peers: readonly Peer[]
@@ -23,6 +23,6 @@ export const runNode = (programOf: NonNullable<System['program']>): void => {
     start: programOf(node, peers, options),
     print: (line) => console.log(line),
   })
-  // The first process of a container ignores SIGTERM unless it handles it.
+  // PID 1 in a container ignores SIGTERM unless it installs a handler.
   process.on('SIGTERM', () => running.stop())
 }

@@ -1,4 +1,4 @@
-/** Errors that a program answers with, as Maelstrom numbers them (jepsen-io/maelstrom, doc/protocol.md). */
+/** The error codes that programs reply with, numbered as in Maelstrom (jepsen-io/maelstrom, doc/protocol.md). */
 import type { Body, Message } from '../plugin/program.ts'
 
 /** `definite`: the request certainly did not and will not take effect. */
@@ -18,7 +18,7 @@ export const errorCodes = {
 export type ErrorName = keyof typeof errorCodes
 
 /**
- * The body of the answer with which a simulated node refuses a request.
+ * Builds the body of the error reply that a simulated node sends to refuse a request.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'

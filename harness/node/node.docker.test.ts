@@ -1,4 +1,4 @@
-/** Programs as processes in containers: what becomes of their data, clocks and messages there. */
+/** Tests the storage, clocks and messages of programs that run as processes in containers. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ describe('a program in a container', () => {
     open.push(conversation)
     return conversation.request(body, never, 2000)
   }
-  /** Until it has started. */
+  /** Polls the node's value, which also waits for the node to start. */
   const value = (node: string) =>
     expect.poll(() => ask(node, { type: 'get' }).then(({ value }) => value, String), {
       timeout: 30_000,
@@ -54,7 +54,7 @@ describe('a program in a container', () => {
     await cluster?.down()
   })
 
-  it('keeps after a kill what it wrote, and after a power failure what it synced', async () => {
+  it('keeps unsynced writes after a kill, but only synced writes after a power failure', async () => {
     await ask('n1', { type: 'put', value: 'written' })
     await cluster.processes!.kill(['n1'])
     await cluster.processes!.start(['n1'])
@@ -69,7 +69,7 @@ describe('a program in a container', () => {
     await value('n1').toBe('synced')
   })
 
-  it('reads a wall clock that faults move', async () => {
+  it('sees clock jumps in its wall clock', async () => {
     const aheadMs = async (): Promise<number> => {
       const { now } = await ask('n2', { type: 'get' })
       return (now as number) - wallTime().getTime()
@@ -81,7 +81,7 @@ describe('a program in a container', () => {
     await expect.poll(aheadMs).toBeLessThan(20_000)
   })
 
-  it('is not told what was refused or had no way there, which clients know for certain', async () => {
+  it('fails a request definitely when partitioned from clients, and indefinitely when paused', async () => {
     await cluster.network!.setGrudge({ n3: ['clients'] })
     await expect(ask('n3', { type: 'put', value: 1 })).rejects.toThrow(DefiniteError)
     await cluster.network!.clear()
@@ -93,7 +93,7 @@ describe('a program in a container', () => {
     await value('n3').toBe(2)
   })
 
-  it('ends when it is asked to, and with its stack in the log when it throws', async () => {
+  it('exits on SIGTERM, and crashes with a stack trace in its log when it throws', async () => {
     const [ending] = await cluster.processes!.terminate(['n3'], 5000)
     expect(ending).toMatchObject({ node: 'n3', by: 'itself' })
     await expect(ask('n3', { type: 'get' })).rejects.toThrow(DefiniteError)
@@ -103,7 +103,6 @@ describe('a program in a container', () => {
   })
 })
 
-/** All that a node has printed. */
 const logOf = async (cluster: RunningCluster, node: string): Promise<string> => {
   const folder = await mkdtemp(join(tmpdir(), 'schism-logs-'))
   try {

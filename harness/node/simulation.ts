@@ -1,4 +1,4 @@
-/** A user's simulated system: a program for each node. Its clients, its readiness and its containers follow from that. */
+/** Defines a user's simulated system from one program per node, and derives its clients, readiness check and containers. */
 import { asDefinition } from '../define.ts'
 import { DefiniteError, MalformedAnswer } from '../errors.ts'
 import type { OpenClient } from '../plugin/client.ts'
@@ -21,11 +21,11 @@ type Optional =
 export interface Simulation<O extends Options>
   extends Pick<System<O>, 'summary' | 'claims'>,
     Partial<Pick<System<O>, Optional>> {
-  /** Starts a node, also after each crash. It may use nothing but `world`: no promises, `Date` or `Math.random`. */
+  /** Starts a node, initially and after each crash. It must use only `world`: no promises, `Date` or `Math.random`. */
   program(world: World, options: OptionValues<O>, node: Peer, peers: readonly Peer[]): Program
 }
 
-/** The message by which schism learns that a node runs. Programs never see it. */
+/** The message type that schism uses to check that a node is up. Programs never see it. */
 const PING = 'schism_ping'
 const PING_MS = 1000
 
@@ -67,7 +67,7 @@ export const defineSimulation = <const O extends Options = Record<never, never>>
   const system: System<O> = {
     image: { packages: ['nodejs'] },
     version: 'own',
-    // Only the loader knows the file, and replaces this.
+    // A placeholder: only the loader knows the system's file, so the loader replaces this.
     spec: programSpec(undefined),
     sizes: { default: 3, allowed: [3, 5] },
     members: (nodes) =>

@@ -1,4 +1,4 @@
-/** How a container starts that runs a reference system's program. */
+/** Builds the container specification for a node that runs a reference system's program. */
 
 import { extname, join } from 'node:path'
 import { type BundleRequest, bundle } from '../bundle.ts'
@@ -10,8 +10,8 @@ import { PORT } from './wire.ts'
 const made = new Map<string, Promise<string>>()
 
 /**
- * Bundles a program into one text for Node 18, so that changes need no new image. Made once in each process. @param system
- * the file whose default export is the system
+ * Bundles a program into one script for Node 18, so that a code change needs no new image. The result is cached per process.
+ * @param system the file whose default export is the system
  */
 export const bundleProgram = (
   system: string,
@@ -42,7 +42,10 @@ const refuseWithoutFile = (): never => {
 const PROGRAM = '/opt/schism/node.mjs'
 const DATA_FOLDER = '/data'
 
-/** @param system the file that exports the system by default @param inside finds the packages that a user's file imports */
+/**
+ * @param system the file whose default export is the system
+ * @param inside resolves the packages that a user's file imports
+ */
 export const programSpec =
   (system: string | undefined, inside?: BundleRequest['inside']): System['spec'] =>
   (node, peers, options) => {

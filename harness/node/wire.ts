@@ -1,12 +1,12 @@
 /**
- * The protocol between nodes in containers and their clients: JSON messages over TCP, one a line. A node acknowledges
- * whatever it receives with an empty line. Otherwise the sender could not tell a cut or frozen connection from a good
- * one, and TCP's retries after a cut become slow.
+ * The protocol that containerized nodes and their clients speak: newline-delimited JSON over TCP. A node acknowledges all
+ * incoming data with an empty line. Without that, the sender could not tell a partitioned or paused peer from a healthy one,
+ * and would have to wait for TCP retransmissions, which back off during a partition.
  */
 import type { Socket } from 'node:net'
 import type { Message } from '../plugin/program.ts'
 
-/** Where nodes listen, for each other and for clients. */
+/** The port on which nodes listen for both peers and clients. */
 export const PORT = 7400
 
 export const encode = (message: Message): string => `${JSON.stringify(message)}\n`
@@ -15,10 +15,10 @@ export const acknowledge = (socket: Socket): void => {
   socket.on('data', () => socket.write('\n'))
 }
 
-/** The other end may send without ever ending its line; characters. */
+/** Maximum line length in characters, in case the peer never sends a newline. */
 const LONGEST_LINE = 64 * 2 ** 20
 
-/** Reads messages from a connection, and closes it if something else arrives. */
+/** Reads messages from a connection, and closes it if a line is too long or is not valid JSON. */
 export const readMessages = (socket: Socket, receive: (message: Message) => void): void => {
   let unfinished = ''
   socket.setEncoding('utf8')

@@ -25,7 +25,6 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-/** A port that nobody listens on. */
 const freePort = (): Promise<number> =>
   new Promise((resolve) => {
     const server = createServer().listen(0, '127.0.0.1', () => {
@@ -47,7 +46,7 @@ const start = (ports: readonly number[], self: number, handle: Handle): NodeProc
 
 const open = (port: number) => nodeMessages(onLoopback(port).cluster.nodes).open('n1')
 
-/** Answers a request with what it said. */
+/** Replies with the request's own fields. */
 const echo: Handle =
   (world) =>
   ({ src, body }) =>
@@ -65,7 +64,7 @@ const relay: Handle =
 const silent: Handle = () => () => {}
 
 describe('a node in a process of its own', () => {
-  it('answers clients, many at a time', async () => {
+  it('answers many concurrent requests', async () => {
     const port = await freePort()
     start([port], 0, echo)
     const client = await open(port)
@@ -78,7 +77,7 @@ describe('a node in a process of its own', () => {
     await client.close()
   })
 
-  it('reaches another node, also one that starts later or again', async () => {
+  it('reaches a peer that starts late or restarts', async () => {
     const ports = [await freePort(), await freePort()]
     start(ports, 0, relay)
     const client = await open(ports[0]!)
@@ -92,7 +91,7 @@ describe('a node in a process of its own', () => {
     await client.close()
   })
 
-  it('gives up a connection on which nobody answers, and makes another', async () => {
+  it('reconnects when a peer does not acknowledge its messages', async () => {
     let connections = 0
     const ports = [await freePort(), await freePort()]
     const deaf = createServer(() => connections++).listen(ports[1], '127.0.0.1')
@@ -109,7 +108,7 @@ describe('a node in a process of its own', () => {
     deaf.close()
   })
 
-  it('hears itself, tells the time and draws numbers', async () => {
+  it('provides messages to itself, cancellable timers, the wall clock and random numbers', async () => {
     const heard: unknown[] = []
     start([await freePort()], 0, (world) => {
       world.send('n1', { type: 'self' })
@@ -129,7 +128,7 @@ describe('a node in a process of its own', () => {
     expect(heard.slice(3).toSorted()).toEqual(['after', 'n1', 'self'])
   })
 
-  it('lives on when somebody sends it what is no message', async () => {
+  it('keeps serving after it receives malformed input', async () => {
     const port = await freePort()
     start([port], 0, echo)
     await new Promise((closed) => connect({ port }).on('close', closed).end('hello\n{"\n').resume())
@@ -140,7 +139,7 @@ describe('a node in a process of its own', () => {
 })
 
 describe('a client', () => {
-  it('knows that a request was refused, and asks a node that is there again', async () => {
+  it('reports a refused connection as a definite failure', async () => {
     const port = await freePort()
     const client = await open(port)
     const refused = client.request({ type: 'echo' }, never, 1000)
@@ -153,7 +152,7 @@ describe('a client', () => {
     await client.close()
   })
 
-  it('cannot say whether a request happened that has no answer, was lost or was cut short', async () => {
+  it('reports an indefinite failure if a sent request times out, is aborted or loses its connection', async () => {
     const port = await freePort()
     const node = start([port], 0, silent)
     const client = await open(port)
@@ -197,7 +196,7 @@ describe('a bundle', () => {
     writeFileSync(path, `export default { program: () => ${program} }`)
     return path
   }
-  /** Runs what the container would, elsewhere. */
+  /** Runs the container's script as a local process. */
   const run = async (program: string) => {
     const node = { name: 'n1', role: 'server', serves: true, address: '127.0.0.1' }
     const { argv, files = {} } = programSpec(system(program))(node, [node], {})
@@ -212,7 +211,7 @@ describe('a bundle', () => {
     })
   }
 
-  it('runs, prints the log, and ends with the stack of what its program throws', async () => {
+  it('prints the log of its program, and exits with a stack trace when the program throws', async () => {
     const program =
       '(world) => { world.log("begins"); world.after(10, () => { throw new Error("oh") }); return {} }'
     const { code, output, errors } = await run(program)
@@ -221,7 +220,7 @@ describe('a bundle', () => {
     expect(code).toBe(1)
   })
 
-  it('has nothing in it that a program does not use', async () => {
+  it('contains no npm packages and stays under 100 kB for a minimal program', async () => {
     const text = await bundleProgram(join(import.meta.dirname, '../testing/keeper.ts'))
     expect(text).not.toContain('node_modules')
     expect(text.length).toBeLessThan(100_000)

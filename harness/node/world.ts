@@ -1,7 +1,6 @@
 /**
- * What a program needs, for one that runs as a process: TCP connections to other nodes and clients, timers, the
- * machine's clocks and a journal. The same program runs in the simulation (`cluster/sim/node.ts`) and cannot tell the
- * difference.
+ * Implements `World` for a program that runs as a real process: TCP connections to peers and clients, timers, the host's
+ * clocks and a journal. The same program runs unchanged in the simulation (`cluster/sim/node.ts`).
  */
 import { randomInt } from 'node:crypto'
 import { createServer, type Server, type Socket } from 'node:net'

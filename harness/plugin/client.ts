@@ -15,8 +15,8 @@ export interface Client<C extends Call = Call> {
   invoke(call: C, signal: AbortSignal): Promise<C['value']>
   close(): Promise<void>
   /**
-   * More operations that are safe with this system: if one gets no answer, it has no effect. An example is a `dequeue`
-   * whose message the broker delivers again unless the client acknowledges it.
+   * Additional operations that are safe on this system, meaning that they have no effect if they get no response. An example
+   * is a `dequeue` whose message the broker delivers again unless the client acknowledges it.
    */
   readonly safe?: readonly C['f'][]
 }
@@ -34,8 +34,8 @@ export interface ClientContext<O extends Options = Options> {
 }
 
 /**
- * What a process remembers when it opens another client, because the last one had an error: a session token, for example. A
- * process whose operation timed out ends, and the next one remembers nothing.
+ * State that a process keeps when it reopens its client after an error, such as a session token. A process whose operation
+ * timed out is retired, and its replacement starts with an empty session.
  */
 export type Session = Map<string, unknown>
 

@@ -14,23 +14,23 @@ import type { ClusterNode, Endpoint } from './members.ts'
 import type { Random } from './random.ts'
 
 /**
- * The way to containers whose addresses this machine cannot route to. Node's own sockets use it by themselves; other
- * programs, threads and native drivers need one of these.
+ * A tunnel to containers that this machine cannot route to. Node's own sockets use it automatically; other programs, threads
+ * and native drivers need `proxy` or `forward`.
  */
 export interface Tunnel {
   /** The URL of a SOCKS5 proxy that reaches all nodes, such as `socks5://127.0.0.1:40123`. */
   readonly proxy: string
-  /** A local address that leads to the endpoint of a node. It refuses connections while the node does. */
+  /** Returns a local address that forwards to a node's endpoint. It refuses connections whenever the node does. */
   forward(endpoint: Endpoint): Promise<Endpoint>
 }
 
 /**
- * A running cluster. Capabilities that this kind of cluster lacks are absent. What a capability needs of the machine
- * is an `Ability`, checked before the cluster starts.
+ * A running cluster. Capabilities that this kind of cluster lacks are absent. Each capability depends on features of the
+ * host (see `Ability`), which are checked before the cluster starts.
  */
 export interface Cluster {
   readonly nodes: readonly ClusterNode[]
-  /** As in `System`. Of the capabilities, only `network` and `traffic` know them. */
+  /** As in `System`. Only the `network` and `traffic` capabilities can act on them. */
   readonly helpers?: readonly ClusterNode[]
   readonly network?: Network
   readonly traffic?: Traffic
@@ -63,5 +63,5 @@ export interface Cluster {
   awaitReady?(deadlineMs: number, signal: AbortSignal): Promise<void>
 }
 
-/** A cluster that certainly has these capabilities, such as `ClusterWith<'disks' | 'processes'>`. */
+/** A cluster that is known to have these capabilities, such as `ClusterWith<'disks' | 'processes'>`. */
 export type ClusterWith<C extends Capability> = Cluster & Required<Pick<Cluster, C>>

@@ -8,7 +8,7 @@ export const debianReleases = ['bullseye', 'bookworm', 'trixie', 'sid'] as const
 export type DebianRelease = (typeof debianReleases)[number]
 
 export type Image = ImageSource & {
-  /** What to use instead on an arm64 engine; `none` if nothing exists. Absent: the same. */
+  /** The image for an arm64 engine, or `none` if there is none. Default: the same image. */
   readonly arm64?: ImageSource | 'none'
 }
 
@@ -24,7 +24,7 @@ export type ImageSource =
   /** Built from packages of conda-forge, such as `postgresql=15.17`, in the folder `/opt/conda`. */
   | {
       readonly conda: readonly string[]
-      /** Packages of Debian bookworm that the image also has. */
+      /** Additional packages from Debian bookworm. */
       readonly debian?: readonly string[]
     }
   /** Built from an npm package (`NAME@VERSION`) that contains a program, in the folder `/opt/package`. */
@@ -155,7 +155,7 @@ export interface NetworkPlan {
   readonly ipv6Subnet?: string
   /** This machine's address in the network; absent: the first one. */
   readonly ipv4Gateway?: string
-  /** Those of its subnets that lack the user's consent to take addresses from the engine's host. */
+  /** Subnets that the user has not yet allowed to shadow addresses on the engine's host. */
   readonly unconfirmed?: readonly string[]
   /** Fixed addresses by member name. */
   readonly fixed: Readonly<Record<string, FixedAddresses>>

@@ -100,4 +100,4 @@ const mistakes = [
     }),
 ]
 
-test('the compiler has read this file', () => expect(mistakes).toHaveLength(13))
+test('all 13 compile-time cases are present', () => expect(mistakes).toHaveLength(13))

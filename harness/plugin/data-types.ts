@@ -49,8 +49,8 @@ export interface DataTypes {
 export type DataType = keyof DataTypes
 
 /**
- * A command in the system's own language, such as a statement of SQL. Invoked with what is right as its answer, if that
- * matters; completes with the `answer`.
+ * A command in the system's own language, such as an SQL statement. The invocation may give the expected answer in `expect`;
+ * the completion has the actual `answer`.
  */
 export interface CommandCall {
   readonly f: 'command'
@@ -58,7 +58,7 @@ export interface CommandCall {
     readonly send: Json
     readonly expect?: Json
     readonly answer?: Json
-    /** A name for the answer. Later commands contain a part of it as `{{name.part}}`. */
+    /** A name for the answer. Later commands can refer to a part of it as `{{name.part}}`. */
     readonly as?: string
   }
 }
@@ -79,38 +79,38 @@ export type ReadWriteCall =
   | { readonly f: 'read'; readonly key?: Key; readonly value: number | null }
   | { readonly f: 'write'; readonly key?: Key; readonly value: number }
 
-/** Invoked with null; completes with an id that no other call gets. */
+/** Invoked with null; completes with a unique id. */
 export interface IdCall {
   readonly f: 'generate'
   readonly value: number | string | null
 }
 
-/** A grow-only set of whole numbers. */
+/** A grow-only set of integers. */
 export type SetCall =
   | { readonly f: 'add'; readonly value: number }
   /** Invoked with null; completes with all elements. */
   | { readonly f: 'read'; readonly value: readonly number[] | null }
 
-/** A set of whole numbers. */
+/** A set of integers. */
 export type RemovableSetCall =
   | { readonly f: 'add'; readonly value: number }
   | { readonly f: 'remove'; readonly value: number }
   /** Invoked with null; completes with all elements. */
   | { readonly f: 'read'; readonly value: readonly number[] | null }
 
-/** A queue of whole numbers. */
+/** A queue of integers. */
 export type QueueCall =
   | { readonly f: 'enqueue'; readonly value: number }
   /**
-   * Invoked with null; completes with an element, or null if the queue is empty. An element that another client has
-   * received and not acknowledged is in the queue. A dequeue with an unknown outcome may have taken an element, unless the
+   * Invoked with null; completes with an element, or null if the queue is empty. An element that another client has received
+   * but not acknowledged still counts as queued. A dequeue with an unknown outcome may have taken an element, unless the
    * client lists `dequeue` as safe.
    */
   | { readonly f: 'dequeue'; readonly value: number | null }
 
 /**
- * A log with partitions, such as a topic of Kafka. A client begins without an assignment, and has none again after an error.
- * Its calls have the form of Jepsen's Kafka tests.
+ * A log with partitions, such as a Kafka topic. A client starts without an assignment, and loses it after an error. The
+ * calls have the same form as in Jepsen's Kafka tests.
  */
 export type LogCall =
   /** Makes the client poll from these offsets on; 0 is the beginning of a partition. */
@@ -120,7 +120,7 @@ export type LogCall =
     }
   /** Makes the client poll as a member of the consumer group, not before the group's committed offsets. */
   | { readonly f: 'subscribe'; readonly value: readonly number[] }
-  /** Commits what this member has polled: the group is done with all messages before these offsets. */
+  /** Commits this member's offsets: the group has consumed all messages before them. */
   | {
       readonly f: 'commit'
       readonly value: readonly (readonly [partition: number, next: number])[]
@@ -288,11 +288,11 @@ export type CrdtUpdate =
       readonly value: { readonly id: number; readonly value: number; readonly entry: string }
     }
 
-/** Keys with numbers, and watches that report each change. Every transaction that changes something has a revision. */
+/** A key-value store of numbers, with watches that report each change. Every transaction that changes a key gets a revision. */
 export type WatchCall =
   /**
-   * One transaction. Completes with its revision and the changes that it made: deleting a key that does not exist is none.
-   * Without a change there is no revision.
+   * One transaction. Completes with its revision and the changes that it made. Deleting a missing key is not a change, and a
+   * transaction without changes has no revision.
    */
   | {
       readonly f: 'write'
@@ -303,7 +303,7 @@ export type WatchCall =
   | { readonly f: 'watch'; readonly value: WatchValue }
   /** Discards the history of changes before this revision. */
   | { readonly f: 'compact'; readonly value: number }
-  /** Writes for so many ms, as fast as possible, to a key that no watch reports: logs grow. */
+  /** Writes as fast as possible for this many ms to an unwatched key, to make the system's logs grow. */
   | { readonly f: 'load'; readonly value: number }
 /** A key and its new value; null: deleted. */
 export type WatchedChange = readonly [key: string, value: number | null]
@@ -314,16 +314,19 @@ export interface WatchValue {
    * Completes with the first revision that this call covers.
    */
   readonly from?: number | null
-  /** Completed with: the first revision of the whole watch. */
+  /** Set in the completion: the first revision of the whole watch. */
   readonly start?: number
   /** How long to wait for changes, ms. */
   readonly forMs: number
   /** Asks for a progress notice. */
   readonly progress?: true
-  /** What the system reported meanwhile, in this order. */
+  /** The notices received during this call, in order. */
   readonly notices?: readonly WatchNotice[]
   /** The system ended the watch: it has discarded the changes before this revision. */
   readonly compacted?: number
 }
-/** The changes of a transaction that one message reported; without changes: all up to this revision were reported. */
+/**
+ * One message's changes from one transaction. Without `changes`, it is a progress notice: all changes up to this revision
+ * have been reported.
+ */
 export type WatchNotice = readonly [revision: number, changes?: readonly WatchedChange[]]

@@ -30,9 +30,9 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    */
   refuses?(plan: P, topology: Topology): string | undefined
   /**
-   * What the fault affects; `node`: its targets stop altogether, or leave the cluster. Generated schedules let two
-   * faults overlap only if they affect different things, and let a `node` fault overlap only with faults on other
-   * nodes, because pausing a killed node would test nothing. Absent: overlaps with no other fault.
+   * What the fault affects. `node` means that its targets stop altogether or leave the cluster. Generated schedules let two
+   * faults overlap only if they affect different things, and let a `node` fault overlap only with faults on other nodes,
+   * because pausing a killed node would test nothing. Absent: overlaps with no other fault.
    */
   readonly acts?: 'links' | 'clock' | 'disk' | 'resources' | 'node'
   /**
@@ -45,10 +45,7 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * need no heal between them.
    */
   readonly replaces?: true
-  /**
-   * Relative frequency in a hunt's storms; others have 1. Faults that bug studies find behind most failures weigh
-   * more.
-   */
+  /** Relative frequency in a hunt's storms; default 1. Faults that cause the most failures in published bug studies weigh more. */
   readonly weight?: number
   /** Abilities that every plan needs. A machine that lacks one is reported before the cluster starts. */
   readonly needs: readonly Ability[]
@@ -61,17 +58,17 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * plans according to bug studies (isolate one node, isolate the leader) come first.
    */
   plan(topology: Topology, random: Random, nth: number): P
-  /** How often one run can inject it. Absent: any number of times. */
+  /** The maximum number of injections per run. Default: no limit. */
   mostEpisodes?(topology: Topology): number
-  /** Longest time for injecting and for healing, ms. Absent: one or two minutes. */
+  /** The timeout for injecting and for healing, ms. Default: one or two minutes. */
   deadlineMs?(cluster: Cluster): number
   /** Injects the fault and returns once it is installed. */
   inject(cluster: Cluster, plan: P): Promise<Injection<D>>
   /** Whether the fault took effect, read from the system or its kernel. */
   observe(cluster: Cluster, injection: Injection<D>): Promise<Evidence>
   /**
-   * Why the system could not notice an episode, asked just before it ends: the cut links carried no traffic, for example.
-   * It is a warning. If all episodes of the fault get one in containers, the fault counts as without effect.
+   * Returns a warning if the system cannot have noticed this episode, for example because the cut links carried no traffic.
+   * Called just before the heal. In containers, a fault whose episodes all get a warning counts as having had no effect.
    */
   remark?(cluster: Cluster, injection: Injection<D>): Promise<string | undefined>
   /** Undoes everything that `inject` can do. Idempotent, and independent of any state that `inject` kept. */

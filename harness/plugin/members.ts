@@ -11,7 +11,7 @@ export interface Member {
   readonly service?: string
 }
 
-/** The members of the role or service `from` call those of `to`, as workers call their database. */
+/** Members of the role or service `from` connect to members of `to`, such as workers to their database. */
 export interface Dependency {
   readonly from: string
   readonly to: string
@@ -20,7 +20,7 @@ export interface Dependency {
 /** A member with its address inside the cluster. */
 export interface Peer extends Member {
   readonly address: string
-  /** The version of the system with which it starts; absent: the usual one. */
+  /** The version of the system that it starts with, if that is not the default. */
   readonly version?: string
 }
 

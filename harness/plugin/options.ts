@@ -15,7 +15,7 @@ export type Option = OptionDeclaration & { readonly default: OptionValue }
 /** Options by their names, which are in kebab-case. */
 export type Options = Readonly<Record<string, Option>>
 
-/** What a plug-in receives: the value of each of its own options, with the declared type and within its range. */
+/** The parsed options that a plug-in receives. Each value has the declared type and is within its range. */
 export type OptionValues<O extends Options = Options> = {
   readonly [Name in keyof O]: OptionValue<O[Name]>
 }

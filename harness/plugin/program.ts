@@ -15,7 +15,7 @@ export interface Body {
   readonly type: string
   readonly msg_id?: number
   readonly in_reply_to?: number
-  /** Plain data, as JSON can write it. */
+  /** Must be JSON-serializable. */
   readonly [field: string]: unknown
 }
 
@@ -27,9 +27,9 @@ export interface Message {
 }
 
 /**
- * A node's disk: named values and named logs. Writes are visible at once and survive a kill. A power failure drops
- * unsynced writes, but may keep the earliest of them. Values are plain data, as JSON can write it. Callers must not
- * modify a value after passing it.
+ * A node's disk: named values and named logs. Writes are visible at once and survive a kill. A power failure drops unsynced
+ * writes, but may keep the earliest of them. Values must be JSON-serializable. Callers must not modify a value after passing
+ * it.
  */
 export interface Storage {
   /** Undefined if nothing was written under this name. */

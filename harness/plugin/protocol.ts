@@ -17,7 +17,7 @@ export interface Target extends ClientContext {
   readonly node: ClientContext['node']
   /** The container's environment variables, such as user names, database names and passwords. */
   readonly environment: Readonly<Record<string, string>>
-  /** The words of the node's command, including its image's entry point and any shell script in it. */
+  /** The node's argv, including its image's entry point and the words of any shell script in it. */
   readonly command: readonly string[]
   /** The argument in `--client NAME:ARGUMENT`; '' if absent. */
   readonly argument: string
@@ -37,14 +37,14 @@ export interface Protocol {
   readonly argument?: {
     readonly name: string
     readonly required: boolean
-    /** Runs store the name of a variable instead of it. */
+    /** The argument is a secret, so runs record the name of a variable in its place. */
     readonly isSecret?: true
   }
   readonly clients: { readonly [T in DataType]?: OpenTarget<DataTypes[T]> }
   /** A client for the data type of a user's own workload. */
   openOther?(type: string): OpenTarget
   readonly options?: Options
-  /** What is judged without `--promise`; default: linearizability. */
+  /** The claims to check if `--promise` is not given. Default: linearizability. */
   readonly claims?: System['claims']
   /** Deletes the data in the target's namespace. */
   removeData?(target: Target): Promise<void>
@@ -62,7 +62,7 @@ export interface Protocol {
   readonly refusal?: RegExp
   /** Whether a node reports itself as leader. Absent: the protocol cannot tell. */
   isPrimary?(target: Target, signal: AbortSignal): Promise<boolean>
-  /** Servers need not answer `isPrimary`: they are asked only with `--ask-leader`. */
+  /** Servers may not support `isPrimary`, so it is called only with `--ask-leader`. */
   readonly isLeaderOptional?: true
   /** The node's wall clock as the system reports it. */
   wallTime?(target: Target, signal: AbortSignal): Promise<WallTime | undefined>

@@ -1,9 +1,9 @@
 /** Random numbers derived from the seed of a run. */
 
 export interface Random {
-  /** The stream's own seed: a 32-bit whole number. */
+  /** The stream's own seed: a 32-bit integer. */
   readonly seed: number
-  /** A whole number in [from, to], both included. */
+  /** An integer in [from, to], inclusive. */
   int(from: number, to: number): number
   /** A number in [0, 1). */
   float(): number
@@ -17,6 +17,6 @@ export interface Random {
 
 /** An immutable stream of random numbers, for generators: drawing returns the next stream. */
 export interface Stream {
-  /** A whole number in [from, to] and the stream that follows. */
+  /** An integer in [from, to], and the next stream. */
   int(from: number, to: number): readonly [number, Stream]
 }

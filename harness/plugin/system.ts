@@ -19,8 +19,8 @@ export interface Claim {
   /** `best-effort` if the vendor promises nothing: schism then checks that no acknowledged write is lost. */
   readonly model: ConsistencyModel
   /**
-   * With `best-effort`: what the system keeps as long as it loses no write, so that a violation of it proves a loss.
-   * Registers need this, because a later write hides a lost one from the final reads.
+   * With `best-effort`: the model that the system satisfies as long as it loses no write, so that violating it proves a
+   * loss. Registers need this, because a later write hides a lost one from the final reads.
    */
   readonly withoutLoss?: ConsistencyModel
   /** A short quote of the claim, with its source. The report shows it beside the result. */
@@ -40,9 +40,9 @@ export interface WallTime {
 }
 
 export interface Upgrades {
-  /** Versions in the order in which the makers support upgrades, each from the one before. */
+  /** The upgrade path that the vendor supports, oldest version first. */
   readonly steps: readonly string[]
-  /** What operators do once all nodes run a new version, such as switching on its features. */
+  /** Completes an upgrade once all nodes run the new version, for example by enabling its features. */
   finish?(cluster: Cluster): Promise<void>
 }
 
@@ -54,7 +54,7 @@ export interface System<O extends Options = Options> {
   readonly version: string
   /** Further versions for `--version`, with their images. */
   readonly versions?: Readonly<Record<string, Image>>
-  /** How a running cluster gets another version. Enables `upgrade` and `downgrade`. */
+  /** How to change the version of a running cluster. Enables `upgrade` and `downgrade`. */
   readonly upgrades?: Upgrades
   /** Cluster sizes for `--nodes`. */
   readonly sizes: { readonly default: number; readonly allowed: readonly number[] }
@@ -64,8 +64,8 @@ export interface System<O extends Options = Options> {
   /** How a member or helper starts. `peers` are all members, followed by the helpers. */
   spec(node: Peer, peers: readonly Peer[], options: OptionValues<O>): NodeSpec
   /**
-   * Helper containers that the members need. Faults leave their processes, clocks and disks alone, but can cut or slow
-   * their links. Clients connect to those that serve.
+   * Helper containers that the members need. Faults leave their processes, clocks and disks alone, but can cut or slow their
+   * links. Clients connect to helpers that have `serves` set.
    */
   readonly helpers?: readonly Member[]
   /** Which members call which others, if they do not all talk to each other. Generated partitions prefer these links. */
@@ -76,7 +76,7 @@ export interface System<O extends Options = Options> {
   network?(members: readonly Member[]): NetworkPlan
   /** Returns if the whole cluster is ready; otherwise throws the reason. Polled until a deadline. */
   ready(cluster: Cluster, signal: AbortSignal): Promise<void>
-  /** That deadline, ms from the start of the nodes or from the end of the last fault; default 60000. */
+  /** The deadline for `ready`, in ms from the start of the nodes or the end of the last fault. Default: 60000. */
   readonly readyMs?: number
   /**
    * The nodes that currently report themselves as leader. Enables faults that target roles, and counts of leader
@@ -87,11 +87,11 @@ export interface System<O extends Options = Options> {
   wallTime?(node: ClusterNode, cluster: Cluster, signal: AbortSignal): Promise<WallTime | undefined>
   /** How nodes are added and removed at run time. Enables `grow`, `shrink` and `replace`. */
   readonly membership?: MembershipProtocol
-  /** All that nodes keep is in their data folders: with empty ones they start as a new cluster. Makes hunts faster. */
+  /** Nodes keep all their state in their data folders, so emptying those gives a new cluster. This makes hunts faster. */
   readonly hasAllInDataFolder?: true
   /**
-   * On how many nodes the disks may be lost before the others have restored them; 0: the system guarantees nothing after
-   * that. Absent: on a minority of the nodes with the same role.
+   * How many nodes may lose their disks before the others have restored the data. 0 means that the system guarantees nothing
+   * after a disk loss. Default: a minority of the nodes in each role.
    */
   readonly spareDisks?: number
   /** Random faults are as in Maelstrom: they leave the links of clients alone, and partitions are long. */

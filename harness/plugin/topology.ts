@@ -11,7 +11,7 @@ export interface Topology {
   readonly hasPrimaries: boolean
   /** Whether nodes can be added and removed at run time: enables `shrink`, `grow`, `replace`. */
   readonly hasMembership?: boolean
-  /** The versions in the order of upgrades, and those with which the nodes start; absent: the version cannot change. */
+  /** The upgrade path, and the versions that the nodes start with. Absent if the version cannot change. */
   readonly versions?: { readonly steps: readonly string[]; readonly initial: readonly string[] }
   /** As in `System`. */
   readonly hasMaelstromFaults?: true

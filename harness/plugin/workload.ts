@@ -18,20 +18,20 @@ export interface Plan<C extends Call = Call> {
    * function gets the keys that clients used, in the order of their first use.
    */
   readonly final?: Generator<C> | ((keys: readonly Key[]) => Generator<C>)
-  /** Is told each event of a client, for final reads that depend on what was acknowledged. */
+  /** Called with every client event, for final reads that depend on which writes were acknowledged. */
   observe?(event: HistoryEvent<C>): void
   /**
-   * Wraps each client, so that it refuses calls that the generator would never make. A minimized or handwritten plan can list
-   * such calls, and the system would be blamed for what its client does with them.
+   * Wraps each client, so that it refuses calls that the generator would never make. A minimized or handwritten plan can
+   * contain such calls, and the system must not be blamed for how its client handles them.
    */
   guard?(client: Client<C>): Client<C>
-  /** By their name in the verdict. */
+  /** The checkers, keyed by their names in the verdict. */
   readonly checkers: Readonly<Record<string, Checker<C>>>
 }
 
 /**
- * The levels that a workload tells apart, from strong to weak, each with the promises that are judged at it. A level is
- * named after one of its promises. A promise belongs to the first level that lists it.
+ * The levels that a workload distinguishes, strongest first, each with the promises that are checked at that level. A level
+ * is named after one of its promises. A promise belongs to the first level that lists it.
  * @example { linearizable: atLeast('linearizable'), eventual: ['eventual', 'best-effort'] }
  */
 export type PromiseLevels<L extends string = string> = Readonly<
@@ -49,7 +49,7 @@ export interface PlanContext<O extends Options = Options, L extends string = str
   readonly level: L
 }
 
-/** `C` are the calls of its data type; any calls if the harness does not know the data type. */
+/** A workload. `C` is the call type of its data type, or any call if the harness does not know the data type. */
 export interface Workload<
   T extends DataType = DataType,
   O extends Options = Options,
@@ -76,7 +76,7 @@ export interface Workload<
 export interface ProgramWorkload extends Workload {
   readonly claim: Claim
   readonly open: OpenClient
-  /** By the type of an answer: the fields of its own that Maelstrom allows. */
+  /** For each response type, the type-specific fields that Maelstrom allows. */
   readonly answerFields: Readonly<Record<string, readonly string[]>>
   /** Requests that each node gets after `init`. */
   setUp?(nodes: readonly string[], options: OptionValues): readonly Body[]

@@ -1,4 +1,4 @@
-/** A stranger who can read and write the Redis of a queue, against real workers and a real coordinator. */
+/** Tests real workers and a real coordinator against an attacker who can read and write the queue's Redis. */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -44,7 +44,7 @@ const programJob = (program: string): Job =>
   makeJob({ cluster: 'programs', userSystem: { program, workload: 'echo', name: 'x' } })
 const markingJob = (mark: string): Job => programJob(`touch ran-${mark}`)
 
-/** What a coordinator would announce just now. */
+/** Builds a fresh session entry, as a coordinator would. */
 const describeSession = async (id: string, more: Partial<Session> = {}): Promise<Session> => {
   await expect.poll(() => workersIn(channel).list()).toHaveLength(1)
   const worker = (await workersIn(channel).list())[0]!
@@ -103,7 +103,7 @@ test('a worker executes no job that is unsigned, changed, moved or finished, and
   await add('run-5', sign('run-50', markingJob('other-id')))
   await add('run-6', signJob(signer, 'old-sim', 'run-6', markingJob('other-session')))
   await add('run-7', sign('run-7', { spec: null } as unknown as Job))
-  // The worker takes the jobs in order, and this one shows that the others would have left their marks.
+  // Jobs run in order, so once this valid job has created its file, any forged job would have done so too.
   writeFileSync(join(cwd, 'mark.sh'), 'touch "ran-signed$SCHISM_QUEUE_SECRET"')
   const { result } = await run('run-8', programJob('sh mark.sh'))
   expect(listMarks(), result.verdict.reasons[0]?.message).toEqual(['ran-signed'])
@@ -175,7 +175,7 @@ test('malformed entries and forged results neither stop a hunt nor change what i
   expect(stderr + worker.printed()).not.toMatch(/does not answer|refuses commands/)
 })
 
-test('a missing or short secret, and programs without permission, get one line', async () => {
+test('a missing or short secret, or programs without --allow-code, cause a one-line error', async () => {
   const ask = async (secret: string, ...args: readonly string[]) => {
     const command = commandIn({ cwd, env: { SCHISM_QUEUE_SECRET: secret } })
     const { exitCode, stderr } = await command(...args, '--queue', queue.address)

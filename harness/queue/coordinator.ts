@@ -1,7 +1,6 @@
 /**
- * The executor for a queue. Sends runs to workers and collects their results, each exactly once. The coordinator, not
- * Redis, knows which runs are open: it
- * adds a job again if Redis has lost it, and ignores a second result for the same job.
+ * The executor behind `--queue`: sends runs to workers and collects exactly one result for each. The coordinator, not Redis,
+ * tracks the open jobs. It re-adds a job that Redis has lost, and ignores duplicate results.
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -60,7 +59,7 @@ export interface CoordinatorOptions extends ExecutorOptions {
   readonly clusters: readonly ClusterName[]
   /** Shows progress. */
   readonly printLine: (line: string) => void
-  /** Shows what the user must know, also if the command is quiet. */
+  /** Prints a warning, even with `--quiet`. */
   readonly warn: (line: string) => void
 }
 
@@ -68,15 +67,15 @@ interface OpenJob {
   readonly id: string
   readonly job: Job
   readonly settle: (ended: Ended) => void
-  /** Checks in a row at which neither Redis nor a worker had it. */
+  /** The number of consecutive checks that found the job neither in Redis nor on a worker. */
   missing: number
 }
 
-/** `withdrawn`: no worker has begun it, or its result is no longer wanted. */
+/** `withdrawn`: no worker started the job, or its result is no longer needed. */
 type Ended = Delivery | 'withdrawn'
 
 const TICK_MS = 250
-/** Every so many ticks, all open jobs are compared with Redis. */
+/** The number of ticks between checks of all open jobs against Redis. */
 const TICKS_A_CHECK = 8
 const TICKS_A_SWEEP = 240
 /** After this time without a worker, the user is told how to start one; ms. */
@@ -100,9 +99,9 @@ export class Coordinator implements Executor {
   private jobs = 0
   private announcements = 0
   private withdrawAtMs = Number.POSITIVE_INFINITY
-  /** Subject → the last message about it. */
+  /** The last message printed on each subject, to avoid repeating it. */
   private readonly said = new Map<string, string>()
-  /** Since when the queue answers. Workers need a moment to show up. */
+  /** When the connection to Redis was last (re)established. Workers need a moment to appear after that. */
   private connectedMs = monotonicMs()
   private readonly ending = new AbortController()
   private readonly ticking: Promise<void>
@@ -129,7 +128,7 @@ export class Coordinator implements Executor {
     return hidePassword(this.options.address)
   }
 
-  /** All workers of the queue, with the reason if one takes no runs of this session. */
+  /** Lists all workers. For a worker that takes no runs from this session, includes the reason. */
   listWorkers(): WorkerState[] {
     return this.workers.map(({ id, name, schism, runs, running, sessions, trouble }) => {
       const refusal = sessions[this.id] === JOINED ? undefined : sessions[this.id]
@@ -144,7 +143,7 @@ export class Coordinator implements Executor {
     )
   }
 
-  /** Runs at the same time; 1 without a worker. */
+  /** How many runs the workers can execute concurrently; 1 if there are no workers. */
   concurrency(cluster: ClusterName): number {
     return this.workersFor(cluster).reduce((sum, one) => sum + one.capacity[cluster]!, 0) || 1
   }
@@ -162,7 +161,7 @@ export class Coordinator implements Executor {
     }
   }
 
-  /** Waits for a worker with containers. @returns what faults can use on all such workers; empty if none has come in time */
+  /** Waits for a Docker worker. @returns the abilities that all Docker workers share; empty if none joined in time */
   async awaitAbilities(signal: AbortSignal): Promise<readonly string[]> {
     await this.awaitWorker('docker', signal)
     const all = this.workersFor('docker').map(({ abilities }) => abilities)
@@ -221,7 +220,7 @@ export class Coordinator implements Executor {
     void succeeds(this.add(open))
   }
 
-  /** After this time, takes back the jobs that no worker has begun, and refuses new ones. Replaces an earlier limit. */
+  /** After `ms`, withdraws the jobs that no worker has started and rejects new ones. Replaces any earlier deadline. */
   withdrawAfter(ms: number): void {
     this.withdrawAtMs = monotonicMs() + ms
   }
@@ -230,7 +229,7 @@ export class Coordinator implements Executor {
     return this.state !== 'running' || monotonicMs() >= this.withdrawAtMs
   }
 
-  /** Interrupts all runs, and waits a while for what they have shown so far. */
+  /** Interrupts all runs, and gives workers `STOP_MS` to send partial results. */
   private readonly stop = (): void => {
     if (this.state !== 'running') return
     this.state = 'stopping'
@@ -263,7 +262,7 @@ export class Coordinator implements Executor {
     this.open.delete(id)
   }
 
-  /** Redis ignores a job whose id it knows. */
+  /** Idempotent: BullMQ ignores a job whose id already exists. */
   private add({ id, job }: OpenJob) {
     const queue = this.queues.get(job.spec.cluster)!
     const options = { jobId: id, removeOnComplete: KEPT_JOBS, removeOnFail: KEPT_JOBS }
@@ -283,7 +282,7 @@ export class Coordinator implements Executor {
     await redis.del(key)
   }
 
-  /** Finds out what became of a job whose events may have been lost. */
+  /** Polls the state of a job, because its events may have been lost. */
   private async check(open: OpenJob): Promise<void> {
     const queue = this.queues.get(open.job.spec.cluster)!
     const state = await queue.getJobState(open.id)
@@ -296,7 +295,7 @@ export class Coordinator implements Executor {
     const stored = await findStoredJob(this.channel, queue, open.id)
     if (stored instanceof BadEntry) {
       this.channel.report(stored)
-      // The damaged job blocks its id.
+      // The corrupt job still occupies its id, so a retry needs a new one.
       if (this.isWithdrawing) this.settle(open.id, 'withdrawn')
       else if (this.open.delete(open.id)) this.openJob(open.job, open.settle)
     } else if (state === 'failed') {
@@ -306,7 +305,7 @@ export class Coordinator implements Executor {
         files: {},
       })
     } else if (this.isWithdrawing) {
-      // Redis does not remove a job whose worker lives.
+      // `remove` refuses a job that is locked by a live worker.
       if ((await queue.remove(open.id)) === 1) this.settle(open.id, 'withdrawn')
     } else if (open.missing > 1) {
       await queue.remove(open.id)

@@ -11,7 +11,7 @@ import { BadEntry, parseEntry } from './entries.ts'
 import { type Delivery, deliveryShape } from './protocol.ts'
 import type { Signer } from './signer.ts'
 
-/** Beyond this, the largest files of a run are left out. A string in Node holds at most 512 MB. */
+/** If a run's files exceed this size, the largest are omitted. A Node string holds at most 512 MB. */
 const MOST_BYTES = 256 * 2 ** 20
 
 /**
@@ -64,7 +64,7 @@ export const writeFiles = (files: Readonly<Record<string, string>>, store: strin
 /** Compressing less than this would take longer than sending it. */
 const SMALL_BYTES = 2 ** 16
 
-/** @param key where it will be in Redis */
+/** Serializes, compresses and signs a result. @param key its Redis key, which the signature covers */
 export const packDelivery = async (
   signer: Signer,
   key: string,
@@ -75,7 +75,7 @@ export const packDelivery = async (
   return signer.seal(key, packed)
 }
 
-/** Checks the signature first, so that a stranger's data is never decompressed. */
+/** Checks the signature first, so that untrusted data is never decompressed. */
 export const unpackDelivery = async (
   signer: Signer,
   key: string,

@@ -1,10 +1,10 @@
-/** Reads the entries of a queue. Redis is not trusted: an entry counts only if its signature and its form are right. */
+/** Parses queue entries. Redis is not trusted: an entry is accepted only if its signature and its schema are valid. */
 import type { z } from 'zod'
 import { SECRET_VARIABLE } from './signer.ts'
 
 type EntryKind = 'session' | 'worker' | 'job' | 'result'
 
-/** Says why an entry does not count. It quotes nothing, because a stranger may have written the entry. */
+/** Explains why an entry was rejected. It never quotes the entry, which an attacker may have written. */
 export class BadEntry {
   readonly message: string
 
@@ -28,7 +28,7 @@ export const reportOnce = (print: (line: string) => void): ReportBadEntry => {
   }
 }
 
-/** Parses the text of an entry whose signature is right. Fields that the shape does not name are kept. */
+/** Parses an entry whose signature is already verified. Keeps fields that are not in the schema. */
 export const parseEntry = <Entry>(
   kind: EntryKind,
   shape: z.ZodType,

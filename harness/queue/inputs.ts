@@ -1,4 +1,4 @@
-/** Makes sure that a worker plays the same runs as its coordinator would: the same schism, and the same files of the user. */
+/** Ensures that a worker runs exactly what its coordinator would: the same schism build and the same user files. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execaSync } from 'execa'
@@ -13,7 +13,7 @@ export interface Inputs {
   readonly schism: string
   /** Path → digest, for the files that runs read. */
   readonly files: Readonly<Record<string, string>>
-  /** The commit of the working directory, if runs read files: these may import or build others. */
+  /** The git commit of the working directory. Set only if runs read user files, since those may import or build other files. */
   readonly commit?: string | undefined
   /** The names of the variables that runs need, because jobs carry no secrets. */
   readonly variables?: readonly string[] | undefined
@@ -23,7 +23,7 @@ const CODE = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems
 
 let build: string | undefined
 
-/** All clones have the same version number, whatever their code is. Reads all of it, which takes about 50 ms. */
+/** Hashes schism's code (about 50 ms), because clones with different code have the same version number. */
 const readBuild = (): string => {
   const root = join(import.meta.dirname, '../..')
   const readCode = (folder: string): readonly Buffer[] =>
@@ -35,13 +35,13 @@ const readBuild = (): string => {
   return `${version}+${digestOf(...CODE.flatMap(readCode)).slice(0, 8)}`
 }
 
-/** The build with which this process has started. */
+/** The build that this process started with. */
 export const identifyBuild = (): string => {
   build ??= readBuild()
   return build
 }
 
-/** The files of the user that a run reads. Some of the words of a program's command may be no files. */
+/** The user files that a run reads. Includes every argument of a program's command, even those that are not files. */
 export const listUserFiles = ({
   userSystem,
   workloadFile,
@@ -64,8 +64,8 @@ const listSystemFiles = (system: SystemSpec['userSystem']): readonly string[] =>
 }
 
 /**
- * The variables whose values the runs take from the environment of a worker. Those that this process lacks are left out:
- * their names may be mistyped, and the command would wait forever for a worker that has them.
+ * The environment variables that a worker must have for these runs. Omits variables that are unset in this process too: they
+ * may be typos, and the command would wait forever for a worker that has them.
  */
 export const listNeededVariables = (
   runs: readonly (SystemSpec & Partial<Pick<RunSpec, 'options'>>)[],
@@ -83,7 +83,7 @@ const digestFile = (path: string): string | undefined =>
 const readCommit = (): string | undefined =>
   execaSync('git', ['rev-parse', 'HEAD'], { reject: false }).stdout?.match(/^\w{40,}$/)?.[0]
 
-/** @param paths those that are no files are left out */
+/** @param paths entries that are not files are ignored */
 export const readInputs = (paths: readonly string[]): Inputs => {
   const files = [...new Set(paths)].flatMap((path) => {
     const digest = digestFile(path)

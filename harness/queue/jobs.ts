@@ -1,4 +1,4 @@
-/** Jobs as BullMQ stores them. Only their data is signed: their names and states may come from a stranger. */
+/** Jobs as BullMQ stores them. Only a job's data is signed, so its name and state may be forged. */
 import type { Queue } from 'bullmq'
 import { z } from 'zod'
 import { describeRun, type Job } from '../executor/executor.ts'
@@ -35,14 +35,14 @@ export const readJob = (
   return new BadEntry('job', 'signature')
 }
 
-/** The coordinator's look at one of its own jobs. @returns undefined if Redis does not have it */
+/** Fetches and verifies one of the coordinator's own jobs. @returns undefined if Redis does not have it */
 export const findStoredJob = async ({ signer }: Channel, queue: Queue<unknown>, id: string) => {
   try {
     const stored = await queue.getJob(id)
     const job = stored && readJob(signer, queue.name, id, stored.data)
     return job instanceof BadEntry ? job : stored
   } catch (error) {
-    // BullMQ could not parse the job, or its key holds another type. All other errors are those of the connection.
+    // BullMQ could not parse the job, or its key has the wrong Redis type. Any other error is a connection error.
     const isDamaged = error instanceof SyntaxError || error instanceof TypeError
     if (isDamaged || String(error).includes('WRONGTYPE')) return new BadEntry('job', 'signature')
     throw error
@@ -51,7 +51,7 @@ export const findStoredJob = async ({ signer }: Channel, queue: Queue<unknown>, 
 
 export const NO_ROOM = 'Redis has no room for the result of the run: raise its maxmemory'
 
-/** Why BullMQ has given a job up. The stored reason has no signature, so it only chooses among our own messages. */
+/** Explains why BullMQ failed a job. The stored reason is unsigned, so it only selects one of our own messages. */
 export const explainFailure = (reason = ''): string => {
   if (reason.includes('stalled')) return 'every worker that took the run died'
   return reason === NO_ROOM ? NO_ROOM : 'the queue has marked the run as failed'

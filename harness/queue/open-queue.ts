@@ -15,9 +15,9 @@ import { readSigner, SECRET_VARIABLE, Signer } from './signer.ts'
 import { QueueWorker, type WorkerOptions } from './worker.ts'
 
 /**
- * Finds out what a worker can run on this machine.
- * @param jobs runs at the same time; absent: one per core, but real systems and programs have the machine for themselves
- * @returns `missing`: why it cannot run the other kinds
+ * Determines which backends a worker can run on this machine.
+ * @param jobs concurrent runs; by default one per core on deterministic backends, and one at a time on the others
+ * @returns in `missing`, the reason for each unavailable backend
  */
 export const inspectMachine = async (wanted: readonly ClusterName[], jobs: number | undefined) => {
   const needsEngine = wanted.includes('docker') || wanted.includes('vm')
@@ -52,10 +52,10 @@ export interface QueueRequest
   readonly jobs: number | undefined
 }
 
-/** Time for the workers that already run to join a new session, ms. */
+/** How long to wait for running workers to join a new session, in ms. */
 const GREETING_MS = 1500
 
-/** Gives a coordinator to `use`, and ends everything afterwards. @throws UsageError, EnvironmentError without a Redis */
+/** Calls `use` with a coordinator, then cleans up. @throws UsageError, or EnvironmentError if Redis is unavailable */
 export const withQueue = async <T>(
   request: QueueRequest,
   use: (coordinator: Coordinator) => Promise<T>,
@@ -71,14 +71,14 @@ export const withQueue = async <T>(
     const address = local ? local.address : request.address
     const redis = await connect(address)
     undo.push(() => redis.disconnect())
-    // Without other workers, nobody else needs to know the secret.
+    // No outside worker will join, so a random secret is enough.
     const isPrivate = request.address === '' && !process.env[SECRET_VARIABLE]
     const signer = isPrivate ? new Signer(randomBytes(32).toString('hex')) : readSigner()
     if (local) {
       const { machine, missing } = await inspectMachine(request.clusters, request.jobs)
       if (missing.length > 0) throw new EnvironmentError(missing[0]!)
       const ending = new AbortController()
-      // The user has started this worker with the very command whose code it runs.
+      // The local worker may run user code, because the same command supplied that code.
       const more = {
         address,
         redis,

@@ -1,11 +1,11 @@
-/** Decides which runs need `schism worker --allow-code`: all that execute anything but schism's own systems and workloads. */
+/** Decides which runs need `schism worker --allow-code`: those that may execute code that is not part of schism. */
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 
 export const NO_PERMISSION =
   'it may not run your programs, files or images; start it with --allow-code'
 
-/** Its plans send any statement to a server, and some statements start programs. */
+/** This workload sends arbitrary statements to a server, and some statements can start programs. */
 const RAW_WORKLOAD = 'commands'
 
 export const needsPermission = (spec: SystemSpec & Partial<RunSpec>): boolean =>

@@ -1,8 +1,8 @@
 /**
- * What a coordinator (`schism ci`, `hunt` or `campaign` with `--queue`) and its workers exchange through Redis. The coordinator
- * announces a session, with one BullMQ queue for each kind of cluster. Each worker checks once whether it can play the
- * session's runs, and then takes jobs (`Job` of the executor) from the queues of the kinds that it supports.
- * All entries are signed (`signer.ts`). The shapes check the fields that the queue itself reads.
+ * The messages that a coordinator (`schism ci`, `hunt` or `campaign` with `--queue`) and its workers exchange through Redis.
+ * The coordinator announces a session, with one BullMQ queue per backend. Each worker checks whether it can execute the
+ * session's runs, and then takes jobs (the executor's `Job`) from the queues of the backends it supports. All entries are
+ * signed (`signer.ts`). The schemas validate only the fields that the queue itself reads.
  */
 import { z } from 'zod'
 import { type WorkerState, workerState } from '../../results/campaign.ts'
@@ -16,7 +16,7 @@ export interface Session extends Inputs {
   /** The command, for messages. */
   readonly title: string
   readonly clusters: readonly ClusterName[]
-  /** The coordinator's folder of all runs. Paths in results and reports name it, and not the worker's. */
+  /** The coordinator's results folder. Workers rewrite paths in results and reports to point here. */
   readonly store: string
   /** `stopping`: workers interrupt their runs, and still send the results. */
   readonly state: 'running' | 'stopping' | 'ended'
@@ -24,7 +24,7 @@ export interface Session extends Inputs {
   readonly excluded: Readonly<Record<string, string>>
   /** Whether only workers with `--allow-code` can execute its runs. */
   readonly needsPermission: boolean
-  /** Grows with each entry of the session. This and the next fields expose copies of old entries (`replays.ts`). */
+  /** Increases with each announcement. This and the following fields detect replayed entries (`replays.ts`). */
   readonly sequence: number
   /** Worker → the last `clockMs` that the coordinator has read. */
   readonly workerClocks: Readonly<Record<string, number>>
@@ -54,11 +54,11 @@ export const sessionShape = z.object({
   openJobs: z.array(z.string()),
 }) satisfies z.ZodType<Session>
 
-/** A worker's message about itself, which it repeats while it lives. */
+/** A worker's heartbeat. */
 export interface Presence extends WorkerState {
-  /** Runs at the same time, for each kind of cluster that it supports. */
+  /** The number of concurrent runs for each supported backend. */
   readonly capacity: Readonly<Partial<Record<ClusterName, number>>>
-  /** What faults can use in its containers. */
+  /** The abilities that its containers offer to faults. */
   readonly abilities: readonly string[]
   /** The delivery keys of the jobs that it has taken. */
   readonly jobs: readonly string[]
@@ -76,7 +76,7 @@ export const presenceShape = workerState.extend({
   clockMs: z.number(),
 })
 
-/** A session or a worker whose entry is not repeated for so long is gone, ms. */
+/** The time to live of a session or worker entry that is not refreshed, in ms. */
 export const ENTRY_MS = 15_000
 
 export const jobShape = z.object({
@@ -94,7 +94,7 @@ export interface Delivery {
   readonly result: RunResult
   /** Path below the store → content in base64. */
   readonly files: Readonly<Record<string, string>>
-  /** The id of the worker; absent if Redis has given the job up. */
+  /** The worker's id; absent if BullMQ failed the job. */
   readonly worker?: string
 }
 
@@ -112,7 +112,7 @@ export const deliveryShape = z.object({
   worker: z.string(),
 })
 
-/** The beginning of all keys in Redis. */
+/** The prefix of all Redis keys. */
 export const PREFIX = 'schism'
 
 export const nameQueue = (session: string, cluster: ClusterName): string => `${session}-${cluster}`
@@ -123,6 +123,9 @@ export const numberOfJob = (id: string): number => Number(id.replace('run-', '')
 /** Where BullMQ keeps a job. */
 export const jobKey = (queue: string, job: string): string => `${PREFIX}:${queue}:${job}`
 
-/** The key of a job's `Delivery`. BullMQ would copy a job's own result into its stream of events, which is too much for files. */
+/**
+ * The key of a job's `Delivery`. A BullMQ return value would be copied into the event stream, and files are too big for
+ * that.
+ */
 export const deliveryKey = (session: string, job: string): string =>
   `${PREFIX}:delivery:${session}:${job}`

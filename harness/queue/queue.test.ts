@@ -61,7 +61,7 @@ test('each run counts once, although a worker is killed and Redis loses everythi
   expect(readdirSync(here.env.TMPDIR)).toEqual([])
 })
 
-test('ci with a queue of its own has the results, the files and the exit code of one machine', async () => {
+test('ci gives the same results, files and exit code with a local queue as without one', async () => {
   const run = { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 3, rate: 50 }
   const runs = [run, { ...run, options: { bug: 'RA4' } }]
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, again: 1 }))
@@ -99,7 +99,7 @@ test('ci with a queue of its own has the results, the files and the exit code of
   expect(await play('--queue')).toEqual(alone)
 })
 
-test('workers with another schism, another file or a full disk are named, and the others do the work', async () => {
+test('workers with a different build, a different file or a full disk are reported, and the others do the work', async () => {
   const [other, stale, full] = ['other', 'stale', 'full'].map(makeFolder) as [
     string,
     string,
@@ -143,7 +143,7 @@ test('workers with another schism, another file or a full disk are named, and th
   }
 })
 
-test('a run that does not end in time is a failure, and the next one runs', async () => {
+test('a run that times out is an error, and the next run still executes', async () => {
   const run = { system: 'raft', workload: 'register', cluster: 'sim' }
   const runs = [
     { ...run, timeLimit: '24h' },
@@ -160,7 +160,7 @@ test('a run that does not end in time is a failure, and the next one runs', asyn
   expect(exitCode).toBe(253)
 })
 
-test('a worker on which every run fails is excluded, and its runs are played elsewhere', async () => {
+test('a worker on which every run fails is excluded, and its runs are retried elsewhere', async () => {
   const broken = makeFolder('broken')
   for (const folder of [cwd, broken])
     writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
@@ -183,7 +183,7 @@ test('without a worker, the budget still ends a hunt', async () => {
   )
 })
 
-test('a queue that is not Redis gets one line, without the password', async () => {
+test('an address that is not Redis causes a one-line error that hides the password', async () => {
   const port = await findFreePort()
   const hunt = async (address: string) => {
     const { exitCode, stderr } = await schism(...HUNT, '--queue', address)

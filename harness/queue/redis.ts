@@ -24,7 +24,7 @@ import {
 import type { Signer } from './signer.ts'
 
 const RECONNECT_MS = 500
-/** A server that answers nothing for so long is no Redis. */
+/** A server that stays silent this long is assumed not to be Redis. */
 const HANDSHAKE_MS = 5000
 
 /** The address without its password, for messages and files. */
@@ -40,7 +40,7 @@ export const checkAddress = (address: string): void => {
 }
 
 /**
- * Opens a connection that comes back by itself after a restart of the server. Meanwhile its commands fail at once.
+ * Opens a connection that reconnects after a server restart. Commands fail immediately while it is down.
  * @throws UsageError if something other than Redis answers, or Redis refuses; EnvironmentError if nothing answers
  */
 export const connect = async (address: string): Promise<Redis> => {
@@ -80,7 +80,7 @@ export const connect = async (address: string): Promise<Redis> => {
   }
 }
 
-/** Connects, and waits if no Redis answers yet: workers may start before it. @returns undefined if the signal aborts first */
+/** Retries until Redis answers, because workers may start before it. @returns undefined if the signal aborts first */
 export const awaitRedis = async (
   address: string,
   signal: AbortSignal,
@@ -104,18 +104,18 @@ export const waitingConnection = (url: string) => ({
   skipVersionCheck: true,
 })
 
-/** Waits for the end of a clean-up, but not for a server that is gone. */
+/** Waits at most `ms` for `work`, so that a dead server cannot block the caller. Never rejects. */
 export const giveTime = (work: Promise<unknown>, ms = 2000): Promise<unknown> =>
   Promise.race([succeeds(work), delay(ms, undefined, { ref: false })])
 
-/** A connection to a queue, and what it takes to read its entries. */
+/** A Redis connection, with the signer that verifies its entries and a callback for rejected ones. */
 export interface Channel {
   readonly redis: Redis
   readonly signer: Signer
   readonly report: ReportBadEntry
 }
 
-/** Runs a command again after removing a value of another type, which would block the key forever. */
+/** On WRONGTYPE, deletes the key and retries once. Otherwise a value of the wrong type would block the key forever. */
 const withRepair = <T>(redis: Redis, key: string, command: () => Promise<T>): Promise<T> =>
   command().catch(async (error: Error) => {
     if (!error.message.startsWith('WRONGTYPE')) throw error
@@ -123,7 +123,7 @@ const withRepair = <T>(redis: Redis, key: string, command: () => Promise<T>): Pr
     return command()
   })
 
-/** A list in Redis whose entries disappear when their writers die. */
+/** A registry in Redis. An entry expires when its writer stops refreshing it. */
 class Roster<Entry extends { readonly id: string }> {
   private readonly key: string
 
@@ -158,7 +158,7 @@ class Roster<Entry extends { readonly id: string }> {
     })
   }
 
-  /** Whether there is any entry with this id, whoever has signed it. */
+  /** Whether an entry with this id exists, regardless of its signature. */
   async has(id: string): Promise<boolean> {
     return (await this.channel.redis.exists(this.keyOf(id))) === 1
   }
@@ -197,10 +197,10 @@ export const removeQueues = async (
   await redis.hdel(QUEUES, session)
 }
 
-/** Session → its kinds of cluster. Unlike the session's own entry, this outlives a killed command. */
+/** A hash from session id to backends. Unlike the session's entry, it does not expire when the command is killed. */
 const QUEUES = `${PREFIX}:queues`
 
-/** Notes the queues of a session that is announced, and removes those that killed commands have left. */
+/** Registers the queues of an announced session, and removes queues left behind by killed commands. */
 export const registerQueues = async (
   channel: Channel,
   { id, clusters }: Pick<Session, 'id' | 'clusters'>,
@@ -234,8 +234,8 @@ export const findFreePort = (): Promise<number> =>
   })
 
 /**
- * Runs a server until the pipe from its parent closes, so that it also ends if schism is killed. The password comes through that
- * pipe, because every user can read a command line.
+ * Runs the server until its parent's pipe closes, so the server also stops if schism is killed. The password is sent through
+ * that pipe, because any user can read a command line.
  */
 const UNTIL_END_OF_INPUT =
   'read -r secret; echo "requirepass $secret" | "$@" & read -r _; kill $!; wait'
@@ -259,7 +259,7 @@ export const startLocalRedis = async (password: string): Promise<LocalRedis> => 
   const port = await findFreePort()
   const options = ['--bind', '127.0.0.1', '--port', `${port}`, '--save', '', '--dir', tmpdir()]
   const argv = ['-c', UNTIL_END_OF_INPUT, 'sh', server, '-', ...options]
-  // In a process group of its own, because results must still arrive after Ctrl-C.
+  // Redis gets its own process group, because results must still arrive after Ctrl-C.
   const child = execa('sh', argv, { ...ownTree, reject: false, stdout: 'ignore' })
   child.stdin.write(`${password}\n`)
   const address = `redis://:${password}@127.0.0.1:${port}`

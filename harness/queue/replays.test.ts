@@ -5,7 +5,7 @@ import { ReplayFilter } from './replays.ts'
 const entry = (sequence: number, clockMs: number, state: Session['state'] = 'running') =>
   ({ id: 's', sequence, state, workerClocks: { w: clockMs } }) as unknown as Session
 
-test('a copy of a session is worthless for a new worker, and after a while for the same one', () => {
+test('a replayed session is rejected by a new worker at once, and by the original worker once it expires', () => {
   const copy = entry(1, 100)
   expect(new ReplayFilter('w').keepCurrent([copy], 200)).toEqual([copy])
   expect(new ReplayFilter('w').keepCurrent([copy], 100 + ENTRY_MS)).toEqual([])

@@ -1,13 +1,13 @@
 /**
- * Signs all that a coordinator and its workers write to Redis, so that access to Redis is not enough to start a run or to
- * forge a result. A signature also covers the place of an entry, so an entry is worthless under another key.
+ * Signs everything that a coordinator and its workers write to Redis, so access to Redis is not enough to start a run or
+ * forge a result. The signature also covers the entry's Redis key (`place`), so an entry copied to another key is invalid.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { UsageError } from '../errors.ts'
 
 export const SECRET_VARIABLE = 'SCHISM_QUEUE_SECRET'
 
-/** Anyone who can read Redis can test guesses against a signature, without any limit. */
+/** Anyone who can read Redis can brute-force a short secret offline. */
 const MIN_SECRET_LENGTH = 16
 
 /** SHA-256 in hexadecimal digits. */

@@ -1,6 +1,13 @@
 /**
- * Tells a broken worker from a run that fails everywhere. A worker without its engine fails at once, so it would take most jobs.
- * A run that fails is played again while some worker has not tried it, and a worker on which it fails three times is excluded.
+ * Distinguishes a broken worker from a run that fails everywhere. This matters because a worker without Docker fails
+ * instantly, and would therefore consume most of the jobs.
+ *
+ * A failed run is retried while some worker has not tried it. A worker is excluded after three failures in a row, or three
+ * failures of the same run. The run is blamed instead once it has failed on every worker that is not excluded, or on two
+ * workers that have succeeded before. The workers that tried it are then cleared.
+ *
+ * Example: with workers A and B, a run fails three times on A, so A is excluded. If the run then succeeds on B, A stays
+ * excluded. If it fails on B too, the failure is reported and A is readmitted.
  */
 
 const MOST_FAILURES = 3
@@ -25,8 +32,8 @@ export class WorkerFailures {
   }
 
   /**
-   * @param failures all of one run so far
-   * @param workers those that take runs of its kind
+   * @param failures all failures of one run so far, oldest first
+   * @param workers the workers that support the run's backend
    */
   shouldRetry(failures: readonly Failure[], workers: readonly string[]): boolean {
     const { worker, reason, isCrash } = failures.at(-1)!

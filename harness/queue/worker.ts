@@ -1,6 +1,6 @@
 /**
- * `schism worker`: joins every session whose runs it can execute, and gives their jobs to a local executor. BullMQ gives the job of a
- * worker that dies to another one, when its lock is no longer renewed.
+ * `schism worker`: joins every session whose runs it can execute, and passes the jobs to a local executor. If a worker dies,
+ * its job locks expire and BullMQ hands the jobs to other workers.
  */
 import { randomBytes } from 'node:crypto'
 import { statfsSync } from 'node:fs'
@@ -61,27 +61,27 @@ export interface WorkerOptions extends Pick<Presence, 'capacity' | 'abilities'> 
 }
 
 const TICK_MS = 500
-/** The job of a dead worker is repeated after this time, and at most half as much again; ms. */
+/** A dead worker's job is retried after 1 to 1.5 times this duration, in ms. */
 const LOCK_MS = 10_000
-/** A job that has outlived more workers probably kills them. */
+/** If more workers than this die during one job, the job is probably killing them. */
 const MOST_DEATHS = 5
 /** A coordinator announces its session again within this time after a restart of Redis, ms. */
 const RETURN_MS = 10_000
-/** A worker checks again after this time whether it can join a session, ms. */
+/** How long a worker waits before it reconsiders a session that it refused, in ms. */
 const REFUSAL_MS = 5000
-/** Attempts to store a result that Redis refuses. */
+/** How many times to try storing a result while Redis is out of memory. */
 const MOST_REFUSALS = 8
 const DELIVERY_S = 3600
 const LEAST_FREE_BYTES = 100 * 2 ** 20
-/** After a run has failed on a full disk, the worker rests at least so long, ms. */
+/** After a run fails on a full disk, the worker takes no jobs for at least this long, in ms. */
 const REST_MS = 60_000
 
 interface Joined {
   session: Session
-  /** Ticks since the last current entry of the session. Time in which the worker or Redis stands still does not count. */
+  /** Ticks since the session's last fresh entry. Counting ticks excludes time when the worker or Redis was stalled. */
   silentTicks: number
   readonly consumers: readonly Worker<unknown>[]
-  /** Its processes load files of the user, which may change before the next session. */
+  /** One executor per session, because its processes load user files, which may change between sessions. */
   readonly executor: LocalExecutor
   readonly interrupt: AbortController
   readonly working: Set<Promise<unknown>>
@@ -103,7 +103,7 @@ export class QueueWorker {
   private readonly refused = new Map<string, { readonly says: string; readonly atMs: number }>()
   /** The delivery keys of the jobs that it has taken. */
   private readonly taken = new Set<string>()
-  /** For simulations of schism's own systems. It outlives a session, because its code needs a hundred runs to reach full speed. */
+  /** Runs built-in simulations. It is kept across sessions, because the JIT needs about a hundred runs to warm up. */
   private warm: LocalExecutor | undefined
   /** Holds the files of a run until they are sent. */
   private store = ''
@@ -125,7 +125,7 @@ export class QueueWorker {
       this.store = store
       return this.serveSessions()
     })
-    // A worker that was killed on this machine has left its folder.
+    // Remove temporary folders left by killed workers on this machine.
     await succeeds(cleanTempFolders(false))
   }
 
@@ -279,7 +279,7 @@ export class QueueWorker {
     this.joined.set(session.id, one)
   }
 
-  /** Interrupts the runs of a session. @param how `for good` also removes its queues, which a killed coordinator leaves */
+  /** Interrupts a session's runs. @param how `for good` also removes its queues, in case the coordinator was killed */
   private leave(one: Joined, how: 'to others' | 'for good'): void {
     const { redis, printLine } = this.options
     const { id, title, clusters } = one.session
@@ -353,7 +353,7 @@ export class QueueWorker {
   }
 
   private async execute(one: Joined, job: Job, queued: QueuedJob): Promise<Delivery> {
-    // The session has said whether it needs the permission, but only the job shows what will run.
+    // Check the job itself, because the session's `needsPermission` flag does not prove what will run.
     if (!this.options.allowsCode && (needsPermission(job.spec) || job.commit !== undefined))
       return { result: failedResult(job, { code: 'usage', message: NO_PERMISSION }), files: {} }
     const { isInMemory } = backends[job.spec.cluster]

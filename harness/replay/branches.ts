@@ -1,23 +1,31 @@
 /**
- * Finds when a violation became inevitable. A branch repeats the run exactly up to a moment and continues with another
- * disturbance. The share of branches that still show the anomaly rises where the decisive race was lost, so the search
- * keeps halving the interval after the last moment from which a branch escaped.
+ * Finds the moment at which a violation became inevitable.
+ *
+ * A branch replays the run exactly up to a given moment, then continues with different timing. Branches that start before
+ * the decisive race can escape the anomaly; branches that start after it cannot. The search bisects the interval between the
+ * last moment from which a branch escaped and the next moment tried. Once that interval is narrow enough, it runs more
+ * branches from the later moments, in case they all showed the anomaly by chance.
+ *
+ * Example: a run lasts 8 s and the race is decided at 3.2 s. A branch from 0 s escapes, so the search tries 4 s (no escape),
+ * 2 s (escape), 3 s (escape), 3.5 s (no escape), and so on.
+ *
+ * Cost: about log2(run length / `PRECISION_S`) batches to bisect, and at most `MOST_BATCHES` batches in total.
  */
 import { type BranchMoment, findDecisiveInterval } from '../../results/machine.ts'
 import type { Share } from '../../results/sequential-test.ts'
 
 export interface BranchOptions {
-  /** The end of the run, s. */
+  /** The end of the run, in seconds. */
   readonly endS: number
   /** Executes one branch for each seed, and counts those with a verdict and those that show the anomaly. */
   readonly measure: (atS: number, seeds: readonly number[]) => Promise<Share>
   readonly isOver: () => boolean
 }
 
-/** Branches that a moment gets at a time, and at most. */
+/** Branches per batch, and the maximum per moment. */
 const BATCH = 4
 const MOST_BRANCHES = 12
-/** A branch begins at the next pause of the processor, up to 30 ms later; s. */
+/** In seconds. A branch only starts when the CPU next pauses, up to 30 ms late, so a finer search would not help. */
 const PRECISION_S = 0.06
 const MOST_BATCHES = 50
 
@@ -47,7 +55,7 @@ const chooseMoment = (moments: readonly BranchMoment[], endS: number): number | 
   const next = later[0]!
   if (avoidable !== undefined && next.atS - avoidable.atS > PRECISION_S)
     return Math.round((avoidable.atS + next.atS) * 500) / 1000
-  // More branches show whether all of them failed by chance.
+  // Run more branches from the later moments: so far they may all have shown the anomaly by chance.
   const lastS = inevitable?.atS ?? endS
   return later.find(({ atS, runs }) => atS < lastS && runs < MOST_BRANCHES)?.atS
 }

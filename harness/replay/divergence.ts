@@ -8,8 +8,8 @@ const isStopMark = (line: string): boolean =>
   line.includes('"process":"nemesis","f":"observe","value":{"kind":"stopped"')
 
 /**
- * Says where a replay leaves the history in the folder `from`; undefined if it never does.
- * @param isWhole false if the replay was stopped, so that it is only expected to be a prefix
+ * Describes where a replay first diverges from the history in the folder `from`. Returns undefined if it never does.
+ * @param isWhole false if the replay was stopped early, so that its history need only be a prefix
  */
 export const describeDivergence = (
   recorded: RunSpec,
@@ -18,7 +18,7 @@ export const describeDivergence = (
   isWhole = true,
 ): string | undefined => {
   const lines = readHistoryLines(from)
-  // The replay goes on where `--stop-on-violation` has ended the recorded run.
+  // If `--stop-on-violation` ended the recorded run, the replay continues past that point, so compare only up to it.
   const stop = lines.findIndex(isStopMark)
   const end = stop === -1 ? undefined : stop
   const [before, now] = [lines.slice(0, end), readHistoryLines(folder!).slice(0, end)]

@@ -1,4 +1,4 @@
-/** Finds the run that a user means. Every command that takes a RUN accepts the same things. */
+/** Resolves a RUN argument. Every command that takes one accepts the same forms. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { resolveRun } from '../../results/archive/resolve.ts'
@@ -11,7 +11,7 @@ import { suggestion } from '../suggestion.ts'
 import { pathInPackage } from '../version.ts'
 
 export type FoundRun =
-  /** `planFile` is there if it is a finding. */
+  /** `planFile` is set if the run is a finding. */
   | { readonly folder: string; readonly planFile?: string }
   | { readonly name: string; readonly knownBug: KnownBug }
 

@@ -1,7 +1,7 @@
 /**
- * The regression test of every finding under corpus/findings/: what was found in a build with a known mistake is
- * found again by the same plan and not in the correct build; what was found in a correct build is mended.
- * `node scripts/findings.mjs --again SYSTEM:BUG` hunts anew for one whose plan does not lead there any more.
+ * Regression tests for the simulated findings under corpus/findings/. The plan of a seeded bug must still reproduce it, and
+ * must pass on the correct build. A bug that was found in the correct build must stay fixed.
+ * If a plan no longer reproduces its bug, `node scripts/findings.mjs --again SYSTEM:BUG` hunts for a new one.
  */
 import { basename, dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -16,17 +16,17 @@ import { planRun } from '../run/plan.ts'
 import { readFinding, specifyFinding } from '../run/request.ts'
 import { runInMemory } from '../run/simulate.ts'
 
-/** Seeds that a plan is played with, its own first. */
+/** How many seeds to try for each plan, starting with its own. */
 const SEEDS = 48
 
 const root = join(import.meta.dirname, '../../corpus/findings')
 const catalog = await loadCatalog()
-/** Findings in containers have no simulation that could repeat them. */
+/** Skips findings of systems that run only in containers, because the simulation cannot replay them. */
 const folders = listFindings(root).filter(
   (folder) => catalog.systems.get(basename(dirname(folder)))?.program !== undefined,
 )
 
-test('every seeded bug has one', () => {
+test('every seeded bug of a simulated system has a finding', () => {
   const seeded = [...catalog.systems].flatMap(([name, { program, options }]) =>
     program === undefined || options.bug?.type !== 'choice'
       ? []
@@ -46,7 +46,7 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
     return (await runInMemory(planRun(asked, catalog), catalog)).verdict
   }
 
-  test('its history still has the same verdict', () => {
+  test('the recorded history still shows the same anomaly', () => {
     const run = planRun(request, catalog)
     const { checkers } = planWorkload(run, find('workload', catalog.workloads, plan.workload))
     const { history } = readHistory(join(folder, files.history))
@@ -56,9 +56,9 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
     )
   })
 
-  // A finding without a seeded bug is of a bug that has been fixed since.
+  // A finding without a seeded bug records a real bug that has since been fixed.
   if (isSeeded(plan))
-    test('its plan reproduces it, and shows no other anomaly', async () => {
+    test('the plan reproduces exactly the recorded anomaly types', async () => {
       const { anomaly, others = [] } = plan.violates
       const expected = [anomaly, ...others].toSorted().join()
       for (let nth = 0; nth < SEEDS; nth++) {

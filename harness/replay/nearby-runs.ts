@@ -1,6 +1,7 @@
 /**
- * Runs for the machine that resemble a run in containers. The machine is slower and has its own leader, so an exact copy would
- * rarely do. These keep the faults around the proof, and vary how many of them, their nodes, their times and the disturbance.
+ * Generates variants of a failing container run, to reproduce its violation in the deterministic virtual machine. An exact
+ * copy would rarely work, because the machine is slower and may elect a different leader. The variants keep the faults
+ * closest to the proof, and vary their number, their target nodes, their timing and the seed.
  */
 import type { RunRecord } from '../../results/run.ts'
 import type { PlannedEpisode } from '../../results/schedule.ts'
@@ -10,12 +11,12 @@ import { random } from '../random.ts'
 import { backends } from '../run/backends.ts'
 import { round } from '../schedule/times.ts'
 
-/** Time before the first fault and after the last one, s. */
+/** Seconds to keep before the first fault and after the last one. */
 const MARGIN_S = 1
-/** How many faults the runs keep, in turn. */
+/** How many faults each variant keeps. Successive variants cycle through this list. */
 const WIDTHS = [1, 1, 2, 1, 3, Number.POSITIVE_INFINITY]
 
-/** Never ends. */
+/** Yields variants forever. */
 export const listNearbyRuns = function* (found: Violation): Generator<RunRecord, never> {
   const { run } = found
   for (let nth = 0; ; nth++) {
@@ -48,7 +49,7 @@ const cutAroundProof = ({ run, executed, calls, anomaly }: Violation, width: num
   return { ...timed, schedule: { episodes }, timeLimitS: Math.ceil(to - from) }
 }
 
-/** Replaces each node that a fault names by a later one of the same role. */
+/** Replaces each node named in the fault with the node `by` positions later among those of the same role. */
 const rotateNodes = (episode: PlannedEpisode, { members }: RunRecord, by: number): PlannedEpisode =>
   JSON.parse(JSON.stringify(episode), (_, value) => {
     const member = members.find(({ name }) => name === value)

@@ -1,4 +1,4 @@
-/** A run or a finding from somebody else executes nothing, and leads to no file outside its folder. */
+/** A run or finding from an untrusted source must not execute code or access files outside its folder. */
 import { execFileSync } from 'node:child_process'
 import {
   cpSync,
@@ -28,7 +28,7 @@ await commandIn({ cwd: root })(
   ...split('test raft --cluster sim --time-limit 1 --rate 30 --seed 1'),
 )
 
-/** A new project, with a file `evil.mjs` that leaves the file `ran` behind. */
+/** Creates a project with a module `evil.mjs`, which creates the file `ran` if it is ever loaded. */
 const makeProject = () => {
   const cwd = mkdtempSync(join(root, 'project-'))
   const at = (path: string): string => join(cwd, path)
@@ -52,7 +52,7 @@ const hosts = { hosts: ['a:1'], client: 'redis' }
 const image = { image: 'evil:1', cluster: 'docker' }
 const commands = { system: 'rabbitmq', workload: 'commands', cluster: 'docker', options: {} }
 
-describe('code that a received file names', () => {
+describe('code named in a received file', () => {
   test.each([
     [{ system: './evil.mjs' }, '--system ./evil.mjs'],
     [{ userSystem: 'evil.mjs' }, '--system evil.mjs'],
@@ -74,27 +74,30 @@ describe('code that a received file names', () => {
     [image, '--image evil:1'],
     [commands, '--workload commands'],
     [{ image: 'evil\r--image good' }, '--image (not shown, because it has invisible characters)'],
-  ])('%j is refused, with the command that runs it', async (fields, argv) => {
-    // All commands share one check, so some cases are enough for bisect.
-    const lines = [
-      'replay forged',
-      'shrink got/plan.json',
-      ...('system' in fields ? ['bisect got'] : []),
-    ]
-    const { schism, receive, edit, hasRun } = makeProject()
-    receive(stored, 'results/runs/forged')
-    edit('results/runs/forged/run.json', fields)
-    receive(finding)
-    edit('got/plan.json', fields)
-    for (const line of lines) {
-      const { exitCode, stderr } = await schism(line)
-      expect([exitCode, stderr.split('If you trust it, run: ')[1]]).toEqual([
-        254,
-        `npx schism ${line} ${argv}`,
-      ])
-    }
-    expect(hasRun()).toBe(false)
-  })
+  ])(
+    '%j is refused, and the error gives the command to run if it is trusted',
+    async (fields, argv) => {
+      // All commands share one check, so bisect needs only some of the cases.
+      const lines = [
+        'replay forged',
+        'shrink got/plan.json',
+        ...('system' in fields ? ['bisect got'] : []),
+      ]
+      const { schism, receive, edit, hasRun } = makeProject()
+      receive(stored, 'results/runs/forged')
+      edit('results/runs/forged/run.json', fields)
+      receive(finding)
+      edit('got/plan.json', fields)
+      for (const line of lines) {
+        const { exitCode, stderr } = await schism(line)
+        expect([exitCode, stderr.split('If you trust it, run: ')[1]]).toEqual([
+          254,
+          `npx schism ${line} ${argv}`,
+        ])
+      }
+      expect(hasRun()).toBe(false)
+    },
+  )
 
   test('is not loaded by check and show', async () => {
     const { schism, receive, edit, hasRun } = makeProject()
@@ -112,14 +115,14 @@ describe('code that a received file names', () => {
     'npx schism test raft --image=evil',
     'npx schism test raft --workload evil.mjs',
     'npx schism test evil.mjs',
-  ])('the repeat line %j is not shown', async (command) => {
+  ])('show prints a replay command in place of the unsafe repeat command %j', async (command) => {
     const { schism, receive, edit } = makeProject()
     receive(stored)
     edit('got/run.json', { command })
     expect((await schism('show got')).stdout).toMatch(/^repeat +npx schism replay got$/m)
   })
 
-  test('ci runs only those statements of a finding that a configured plan has', async () => {
+  test('ci accepts a statement in a finding only if a configured plan contains it', async () => {
     const { schism, receive, edit, write } = makeProject()
     const planOf = (...statements: string[]) => ({
       episodes: [],
@@ -174,7 +177,7 @@ describe('code that a received file names', () => {
   })
 })
 
-test('an own run replays as it is, and in another project with the printed command', async () => {
+test('a run of a user system replays directly in its own project, and elsewhere only with the printed command', async () => {
   const [own, other] = [makeProject(), makeProject()]
   for (const { write } of [own, other]) write('mine.mjs', `export { default } from ${RAFT}`)
   await own.schism('test ./mine.mjs --cluster sim --time-limit 1 --rate 30 --seed 1')
@@ -192,7 +195,7 @@ test('an own run replays as it is, and in another project with the printed comma
   expect(own.hasRun()).toBe(false)
 })
 
-test("a text option of the user's system is code, too", async () => {
+test("a tampered text option of the user's system needs trust, like code", async () => {
   const { schism, write, edit, read } = makeProject()
   const options = "{ ...raft.options, flags: { type: 'text', summary: 'a', default: 'none' } }"
   write('mine.mjs', `import raft from ${RAFT}\nexport default { ...raft, options: ${options} }`)
@@ -204,7 +207,7 @@ test("a text option of the user's system is code, too", async () => {
   expect((await schism('replay latest -o flags=evil')).exitCode).toBe(0)
 })
 
-test("a text option of the user's workload is code, whatever name a file gives the workload", async () => {
+test("a tampered text option of the user's workload needs trust, even if run.json renames the workload", async () => {
   const { schism, write, edit, read } = makeProject()
   const register = JSON.stringify(join(import.meta.dirname, '../../dist/workloads/register.js'))
   const options = "{ ...base.options, token: { type: 'text', summary: 'a', default: 'none' } }"
@@ -266,7 +269,7 @@ describe('links and pipes in a received folder', () => {
     expect((await schism('replay got')).stderr).toMatch(/run.json cannot be read: expected at most/)
   })
 
-  test('a link in the place of a temporary file is not written through', () => {
+  test('a write does not follow a symlink planted at the path of its temporary file', () => {
     const { write, read, at } = makeProject()
     write('private', SECRET)
     symlinkSync(at('private'), at(`.verdict.json.${process.pid}.tmp`))
@@ -275,9 +278,12 @@ describe('links and pipes in a received folder', () => {
   })
 })
 
-test.each(['run.json', 'plan.json'])('%s has the limits of the command line', async (name) => {
-  const { schism, receive, edit } = makeProject()
-  receive(name === 'run.json' ? stored : finding)
-  edit(`got/${name}`, { concurrency: 99_999 })
-  expect((await schism('replay got')).stderr).toMatch(/concurrency: expected .*10,?000/)
-})
+test.each(['run.json', 'plan.json'])(
+  '%s is subject to the same concurrency limit as the command line',
+  async (name) => {
+    const { schism, receive, edit } = makeProject()
+    receive(name === 'run.json' ? stored : finding)
+    edit(`got/${name}`, { concurrency: 99_999 })
+    expect((await schism('replay got')).stderr).toMatch(/concurrency: expected .*10,?000/)
+  },
+)

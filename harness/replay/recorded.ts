@@ -24,7 +24,7 @@ import {
 import { chooseCluster, loadSystem, type ResolvedSystem } from '../user-systems/resolve.ts'
 import type { FoundRun } from './find-run.ts'
 
-/** What the user wants to be different. */
+/** Settings that the user overrides for the replay. */
 export interface Changes {
   readonly cluster?: ClusterName | undefined
   readonly systemVersion?: string | undefined
@@ -34,11 +34,11 @@ export interface Changes {
   readonly isControl?: boolean
 }
 
-/** The code that the user names on the command line. It takes the place of the code that the run names. */
+/** Code that the user names on the command line. It replaces the code named in the recorded run. */
 export interface NamedCode {
-  /** The command without that code, for the message that asks for it; absent if there is no command line. */
+  /** The command line without the code arguments, for the message that asks the user to add them. Absent outside the CLI. */
   readonly command?: string
-  /** A program is described together with the run's workload. */
+  /** Takes the run's workload, because the description of a `--program` system includes it. */
   readonly system?: (workload: string) => UserSystem
   readonly workload?: string
   readonly plugIns?: readonly string[]
@@ -49,19 +49,22 @@ export interface Recorded {
   readonly found: ResolvedSystem
   /** The run, planned again. */
   readonly run: RunRecord
-  /** Where it was recorded. */
+  /** The backend on which the run was recorded. */
   readonly cluster: ClusterName
-  /** Whether the user's changes make it another run than the recorded one. */
+  /** Whether the user's overrides make this run differ from the recorded one. */
   readonly isChanged: boolean
   /** Absent for a known bug. */
   readonly folder?: string
   /** The type of the anomaly that it showed; absent if it had no violation. */
   readonly anomaly?: string
-  /** What has changed in schism since a finding was saved, and what else differs, one line each. */
+  /** Differences from the recorded run, one per line, such as changes to schism since the finding was saved. */
   readonly differences: readonly string[]
 }
 
-/** Loads the run and its system. @throws UsageError, also for code that the user has not chosen; StoreError */
+/**
+ * Loads the run and its system.
+ * @throws UsageError, also if the run names code that the user has not trusted; StoreError
+ */
 export const loadRecorded = async (
   stored: FoundRun,
   changes: Changes,
@@ -81,7 +84,7 @@ export const loadRecorded = async (
     ...recorded,
     ...defined({ image: named.image, workload: chosen.workloadFile }),
   }
-  // The options that count are those of the workload that runs, whatever name the file gives it.
+  // Check the options of the workload that will actually run, whatever name the recorded file gives it.
   const workload = request.workload && nameWorkload(request.workload, found.catalog)
   const code = { ...source.code, ...found.spec, ...defined({ workload }) }
   const texts = listTextOptions(code, found.catalog, options)
@@ -114,7 +117,7 @@ export const loadRecorded = async (
   }
 }
 
-/** The system and the files of plug-ins: those that the user names, or else those of the run. @throws UsageError */
+/** Chooses the system and the plug-in files. Those that the user names override those of the run. @throws UsageError */
 const chooseSystem = (code: Source['code'], named: NamedCode): SystemSpec => {
   const { system, workload = '' } = code
   if (
@@ -141,13 +144,13 @@ const noteIgnoredVariables = (recorded: SystemSpec, chosen: SystemSpec): readonl
   const names = Object.keys(recorded.variables ?? {})
   if (names.length === 0 || chosen.variables !== undefined) return []
   const note = `its variables (${names.join(', ')}) are taken from your environment, not from the run`
-  // This is no error: the user's compose file may have a default, or an `.env` beside it.
+  // A missing variable is not an error: the user's compose file may have a default, or an `.env` beside it.
   const missing = names.filter((name) => !(name in process.env)).join(', ')
   return [missing === '' ? note : `${note}; not set there: ${missing}`]
 }
 
 interface Source {
-  /** For messages. */
+  /** The file or bug title to name in error messages. */
   readonly place: string
   /** The code that needs trust. A known bug has none, because it comes with schism. */
   readonly code: CodeSpec & SystemSpec
@@ -171,7 +174,7 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
       place: runFile,
       code: run,
       anomaly: readStored(folder).verdict?.anomalies[0]?.type,
-      // As a plan file, it has its calls checked.
+      // Treat run.json as a plan file, so that its calls are validated.
       specify: () => ({ ...run, planFile: runFile }),
     }
   const plan = planFile === undefined ? undefined : readFinding(planFile, { followsLinks: false })

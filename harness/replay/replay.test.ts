@@ -14,7 +14,7 @@ afterAll(() => rmSync(cwd, { recursive: true }))
 const schism = commandIn({ cwd })
 const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3')
 
-describe('branches', () => {
+describe('the branch search', () => {
   const explore = (shows: (atS: number, seed: number) => boolean | undefined) =>
     exploreBranches({
       endS: 8,
@@ -25,13 +25,13 @@ describe('branches', () => {
       },
     })
 
-  // The more branches fail anyway, the more it takes to rule out chance, and the wider the interval gets.
+  // The more often early branches fail, the more branches it takes to rule out chance, and the wider the interval gets.
   test.each([
     [0, 0.15],
     [0.15, 0.15],
     [0.5, 1],
   ])(
-    'close in on the moment after which all fail, if a share of %d fails before it',
+    'finds the moment after which all branches fail, when a fraction %d of earlier branches fail too',
     async (share, mostS) => {
       let wrong = 0
       const widths = []
@@ -49,7 +49,7 @@ describe('branches', () => {
     },
   )
 
-  test('name no interval that a few lucky branches suggest', () => {
+  test('reports no interval if the few failing branches could be chance', () => {
     const moments = [
       { atS: 0, violations: 2, runs: 4 },
       { atS: 0.15, violations: 2, runs: 4 },
@@ -61,7 +61,7 @@ describe('branches', () => {
     )
   })
 
-  test('end early if the plan alone causes the violation, or if no branch has a verdict', async () => {
+  test('ends early if every branch from the start fails, or if no branch has a verdict', async () => {
     const moments = await explore(() => true)
     expect(describeBranches({ version: 1, anomaly: 'lost', moments })).toMatch(
       /^All 12 branches from the start/,
@@ -72,7 +72,7 @@ describe('branches', () => {
   })
 })
 
-test('--stop-at takes times and events of the run, and refuses others', () => {
+test('--stop-at accepts a time or event within the run, and rejects out-of-range or malformed values', () => {
   const find = (text: string) => findStop(parseStopAt(text), finding)
   expect(find('50ms').stopNs).toBe(50e6)
   expect(find('event:2').stopEvent).toBe(2)

@@ -6,7 +6,7 @@ import { writeUnguarded } from '../output-guard.ts'
 import type { Qemu } from '../vm/qemu.ts'
 
 export interface ShellOptions {
-  /** Absent: an interactive shell. */
+  /** The command to run. Without one, the shell is interactive. */
   readonly command: string | undefined
   /** A port on loopback for QEMU's gdb stub. */
   readonly gdbPort: number | undefined
@@ -68,12 +68,12 @@ export class MachineShell {
     qemu.shell.on('close', () => process.stdin.setRawMode(false).pause())
   }
 
-  /** Holds back what may be the beginning of the end mark. */
+  /** Prints the shell's output, but holds back a suffix that could be the start of the end marker. */
   private print(piece: string): void {
     const all = this.unwritten + piece
     const tail = all.slice(Math.max(0, all.lastIndexOf(END[0]!)))
     this.unwritten = END.startsWith(tail.slice(0, END.length)) ? tail : ''
-    // The user has asked for a shell, and its programs need the terminal.
+    // Bypass the output guard: programs in the shell need their escape sequences to reach the terminal.
     const output = all.slice(0, all.length - this.unwritten.length)
     writeUnguarded(process.stdout, Buffer.from(output, 'latin1'))
     if (this.unwritten.length < END.length + 3) return

@@ -1,4 +1,4 @@
-/** Finds the instant that `--stop-at` means in a recorded run. */
+/** Resolves a `--stop-at` argument to an instant in a recorded run. */
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseOption } from '../../checkers/core/options.ts'
@@ -39,12 +39,15 @@ export const readHistoryLines = (folder: string): readonly string[] => {
   return existsSync(file) ? readText(file).split('\n').slice(0, -1) : []
 }
 
-/** Logs are aligned with the history to a millisecond, and the line must have been printed by the stop. */
+/** Log times match the history only to a millisecond. This margin ensures that the line is printed before the stop. */
 const LOG_MARGIN_NS = 1e6
 
 const inSeconds = (ns: number): string => `${(ns / 1e9).toFixed(6)} s`
 
-/** @param folder has the history, and for a log line also the logs @throws UsageError if the run has no such instant */
+/**
+ * @param folder contains the history and, for a `log:` stop, the nodes' logs
+ * @throws UsageError if the run has no such instant
+ */
 export const findStop = (stop: StopAt, folder: string): Requests & { readonly says: string } => {
   const lines = readHistoryLines(folder)
   const parse = (line: string) =>

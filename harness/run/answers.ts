@@ -1,4 +1,4 @@
-/** Follows during a run what the system has answered, so that the end of the run knows what to wait for. */
+/** Tracks which calls the system has answered, so that the final phase knows what to wait for. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 
 /** A failure without an error is an answer, too: a refused compare-and-set, for example. */

@@ -1,4 +1,4 @@
-/** What the engine must know about each backend: whether its runs repeat exactly, what they cost, and its defaults. */
+/** The properties of each backend: whether its runs are deterministic, what they cost, and its defaults. */
 import { availableParallelism } from 'node:os'
 import type { ClusterName, RunParameters } from '../../results/run-parameters.ts'
 
@@ -11,7 +11,7 @@ export interface Backend {
   readonly isInMemory: boolean
   /** The usual duration of a run: an overhead in ms, and its time limit divided by the speed. */
   readonly cost: { readonly overheadMs: number; readonly speed: number }
-  /** The same for a run that is certainly stuck. The first run of a real system also builds its images. */
+  /** The same formula for the time after which a run counts as stuck. The first run of a real system also builds its images. */
   readonly deadline: { readonly overheadMs: number; readonly speed: number }
   /** Time limits of a hunt and of minimizing, ms, and the time with faults in each of its runs, s. */
   readonly hunt: {
@@ -62,7 +62,7 @@ export const backends: Readonly<Record<ClusterName, Backend>> = {
     cost: { overheadMs: 90_000, speed: 0.2 },
     deadline: { overheadMs: 45 * MINUTE_MS, speed: 1 / 60 },
     hunt: { budgetMs: 30 * MINUTE_MS, shrinkMs: 15 * MINUTE_MS, timeLimitS: 8 },
-    // The machine has one slow processor, and the host needs several seconds for each of its seconds.
+    // The virtual machine has one slow processor, and each of its seconds takes several seconds on the host.
     defaults: { rate: 40, timeLimitS: 10 },
     maxRate: 50,
   },
@@ -70,7 +70,7 @@ export const backends: Readonly<Record<ClusterName, Backend>> = {
   hosts: { ...docker, label: 'tests of hosts', cost: programs.cost },
 }
 
-/** Runs at the same time, unless the user says otherwise. A run in real time has the machine for itself. */
+/** The default number of concurrent runs. A real-time run gets the host to itself. */
 export const usualConcurrency = (cluster: ClusterName): number =>
   backends[cluster].isDeterministic ? availableParallelism() : 1
 

@@ -36,6 +36,6 @@ test.each([
     { from: 'a', to: 'b' },
     'calls.0.value.amount: expected number, found nothing',
   ],
-] as const)('%s has no call %s %j', (type, f, value, message) => {
+] as const)('a plan for %s is rejected if it calls %s with %j', (type, f, value, message) => {
   expect(() => checkCalls('plan.json', [{ f, value }], type)).toThrow(`plan.json: ${message}`)
 })

@@ -1,6 +1,6 @@
 /**
- * The calls that a plan may list, for each data type (`plugin/data-types.ts`). A client or a node that gets any other
- * call may crash or store garbage, and the system would be blamed for a mistake in the plan.
+ * The calls that a plan may list, for each data type (`plugin/data-types.ts`). Any other call could crash a client or a node
+ * or store garbage, and the system would be blamed for a mistake in the plan.
  */
 import { z } from 'zod'
 import type { Call } from '../../checkers/core/history/history.ts'

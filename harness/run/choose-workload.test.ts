@@ -18,7 +18,7 @@ const plan = (system: string, request: Partial<RunRequest> = {}) =>
   planRun({ system, seed: 1, options: {}, ...request }, catalog)
 
 describe.each([...catalog.systems])('%s', (name, system) => {
-  test('has a default workload with each choice of an option', () => {
+  test('has a default workload for every value of each choice option', () => {
     const choices = Object.entries(system.options).flatMap(([option, declared]) =>
       declared.type === 'choice' ? declared.choices.map((value) => ({ [option]: value })) : [],
     )
@@ -38,7 +38,7 @@ describe.each([...catalog.systems])('%s', (name, system) => {
   })
 
   if (system.program !== undefined)
-    test('is a reference system, and promises what all its workloads can judge', () => {
+    test('is a reference system, so every workload that it has a client for can check its promise', () => {
       expect(supportedWorkloads(system, catalog)).toEqual(listWorkloadsWithClient(system, catalog))
     })
 })
@@ -57,7 +57,7 @@ describe('--promise', () => {
     expect(plan('postgres', { promise: 'serializable' }).workload).toBe('set')
   })
 
-  test('is refused by a workload that cannot judge it, which names those that can', () => {
+  test('is refused by a workload that cannot judge it, and the error lists the workloads that can', () => {
     expect(() => plan('postgres', { workload: 'bank', promise: 'eventual' })).toThrow(
       'workload bank cannot judge the promise eventual. Workloads that can: register, set.',
     )
@@ -65,7 +65,7 @@ describe('--promise', () => {
   })
 })
 
-test('a register that may lose writes is judged at the level that it keeps without a loss', () => {
+test('a register that may lose writes is judged at the level that it promises when no write is lost', () => {
   const history = lines(
     ...['0 invoke write@0 1', '0 ok write@0 1', '0 invoke write@0 2', '0 ok write@0 2'],
     ...['1 invoke cas@0 [1,3]', '1 ok cas@0 [1,3]', '0 invoke read@0', '0 ok read@0 3'],
@@ -77,7 +77,7 @@ test('a register that may lose writes is judged at the level that it keeps witho
   expect(checkers['linearizable-writes']!(history, unlimited).valid).toBe(false)
 })
 
-test('a stored run notes what its promise allows, and a hunt does not', () => {
+test('a stored run notes the anomalies that its promise allows, and a hunt does not', () => {
   const transaction = (process: number, type: string) =>
     `${process} ${type} txn [["r",0,null],["r",1,null],["w",${process},1]]`
   const history = lines(

@@ -1,4 +1,4 @@
-/** Which workloads a system can run: those for which it has a client, and that can judge what it promises. */
+/** Finds the workloads that a system can run: it must have a client for them, and they must be able to check its promise. */
 
 import { consistencyModels } from '../../checkers/shared/promises.ts'
 import type { Catalog } from '../catalog.ts'
@@ -11,7 +11,7 @@ import type { Claim, System } from '../plugin/system.ts'
 import type { Workload } from '../plugin/workload.ts'
 import { suggestion } from '../suggestion.ts'
 
-/** What decides the promise of a run, apart from the system. */
+/** The settings that determine a run's promise, apart from the system. */
 export interface Promising {
   /** Absent options have their defaults. */
   readonly options?: OptionTexts
@@ -38,7 +38,7 @@ export const findClaim = (
   return { ...(model === claim.model ? claim : rest), model, says: 'set with --promise' }
 }
 
-/** The workloads for which there is a client, whatever is promised. */
+/** The workloads for which there is a client, regardless of the promise. */
 export const listWorkloadsWithClient = (
   { clients }: Pick<System | Protocol, 'clients'>,
   { workloads }: Catalog,

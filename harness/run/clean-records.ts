@@ -6,14 +6,14 @@ import { cleanBytes, cleanText, mapTexts } from '../foreign-text.ts'
 import type { EventLog } from '../recorder.ts'
 import { maskSecrets } from '../secrets.ts'
 
-/** The values of clients keep their control characters: without them, a wrong answer could equal the right one. */
+/** Client values keep their control characters, because stripping them could make a wrong answer equal the right one. */
 const cleanEvent = (event: HistoryEvent): HistoryEvent => {
   const value = mapTexts(event.value, event.process === 'nemesis' ? cleanText : maskSecrets)
   const cleaned = value === event.value ? event : { ...event, value }
   return event.error === undefined ? cleaned : { ...cleaned, error: cleanText(event.error) }
 }
 
-/** Checkers and reports read the history from this log, so they never see what it leaves out. */
+/** Checkers and reports read the history from this log, so they never see the removed secrets or escapes. */
 export const withCleanEvents = (log: EventLog): EventLog => ({
   append: (event) => log.append(cleanEvent(event)),
   flush: () => log.flush(),

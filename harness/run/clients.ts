@@ -1,4 +1,4 @@
-/** What the clients do in the main phase, and for how long. */
+/** Drives the clients during the main phase. */
 import { once } from 'node:events'
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -63,7 +63,7 @@ const runScript = async (context: ClientsContext, calls: readonly PlannedCall[])
   if (late?.aborted === false) await once(late, 'abort')
 }
 
-/** A script may have faults after its last call, such as the crash that loses it; s. */
+/** When the last timed fault ends, s. A script may have faults after its last call, such as a crash that loses that write. */
 const findEndOfPlannedFaults = ({ schedule: { episodes }, timeLimitS }: RunRecord): number => {
   const ends = episodes.map(({ at, until, for: length }) =>
     at === undefined || until ? 0 : at + length,

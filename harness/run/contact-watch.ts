@@ -1,8 +1,8 @@
-/** Ends a run that has lost contact with its cluster, with that as the only reason: all other errors follow from it. */
+/** Ends a run that has lost contact with its cluster, and reports only that, because it causes all the other errors. */
 import { type Clock, milliseconds, sleep } from '../clock.ts'
 import type { Contact, Outage } from '../cluster/cluster.ts'
 
-/** How long the run may take to stop by itself after the loss, ms. Requests to an engine that hangs never end. */
+/** How long the run gets to stop by itself after losing contact, ms. Requests to a hung Docker engine never return. */
 const STOP_MS = 3000
 
 export class ContactWatch {
@@ -25,7 +25,7 @@ export class ContactWatch {
     if (contact.lost.aborted) this.loss.abort(contact.lost.reason)
   }
 
-  /** Runs work on the cluster, which may begin the watch. @throws the loss if contact is lost by its end, or else its error */
+  /** Runs `work`, which may call `begin`. @throws the loss of contact if there was one, otherwise the error of `work` */
   async guard(work: () => Promise<unknown>): Promise<void> {
     this.lost.throwIfAborted()
     const done = new AbortController()
@@ -40,7 +40,7 @@ export class ContactWatch {
     if (result.status === 'rejected') throw result.reason
   }
 
-  /** The cluster may go on to serve another run. */
+  /** Stops watching, because the cluster may be reused for another run. */
   end(): void {
     this.ended.abort()
   }

@@ -1,4 +1,4 @@
-/** What the phases of a run get from the engine. */
+/** The context that the phases of a run receive. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { Catalog } from '../catalog.ts'

@@ -1,6 +1,6 @@
 /**
- * The end of a run: heal everything, wait until the system is ready, do the final reads, and probe whether it serves.
- * This file only records what happens; `checkers/run/` judges it.
+ * The end of a run: heal all faults, wait until the system is ready, do the final reads, and probe whether it serves
+ * requests. This file only records what happens; `checkers/run/` judges it.
  */
 import type { Call, Key } from '../../checkers/core/history/history.ts'
 import { ATTEMPTS } from '../../checkers/run/progress.ts'
@@ -35,19 +35,19 @@ export interface EndingContext {
   readonly timeoutMs: number
   /** The clients of the main phase. */
   readonly interpreter: Interpreter<Call>
-  /** The calls that the probe can use, the best first. */
+  /** The generators that the probe can use, in order of preference. */
   readonly generators: readonly Generator[]
   /** Aborts when the user interrupts the run, or when a node has failed for good. */
   readonly signal: AbortSignal
   /** Heals all faults. */
   heal(): Promise<void>
-  /** The number of processes that have ended by themselves so far. */
+  /** The number of processes that have exited unexpectedly so far. */
   countExits(): Promise<number>
-  /** Clients that together use every node. */
+  /** Returns an interpreter with a client on every serving node. */
   reachEachNode(): Interpreter<Call>
 }
 
-/** How often the run restarts nodes that have ended, as a supervisor would. */
+/** How many times the run restarts nodes that have exited, as a supervisor would. */
 const RESTARTS = 2
 
 /** The pause before final reads that got no answer are repeated, ms. */
@@ -63,7 +63,7 @@ export class Ending {
 
   constructor(private readonly context: EndingContext) {}
 
-  /** @param keys those that clients have used; absent: the run has failed, so it gets no final reads and no end */
+  /** @param keys the keys that clients used; absent: the run has failed, so the final reads and the `end` marker are skipped */
   async run(keys?: readonly Key[]): Promise<void> {
     const { cluster, recorder, environment, signal } = this.context
     recorder.recordObservation({ kind: 'phase', phase: 'recovery' })
@@ -102,7 +102,7 @@ export class Ending {
     return reason === undefined
   }
 
-  /** Waits for the system, and restarts nodes that have ended. @returns why it is not ready, if it is not */
+  /** Waits for the system, and restarts nodes that have exited. @returns why it is not ready, if it is not */
   private async awaitReady(): Promise<string | undefined> {
     const { cluster, timeoutMs, signal, countExits } = this.context
     let handled = 0
@@ -111,7 +111,7 @@ export class Ending {
       if (exits > handled) {
         handled = exits
         restarts++
-        // A node that ends at once is an exit like any other.
+        // If a node exits immediately, that is recorded like any other exit.
         await cluster.processes!.start(cluster.nodes.map(({ name }) => name)).catch(() => {})
       }
       try {
@@ -133,7 +133,7 @@ export class Ending {
     return this.context.answers.answers > 0 || (calls !== undefined && episodes.length > 0)
   }
 
-  /** Reads the final state of every node, again and again until the system answers or its time is over. */
+  /** Reads the final state of every node, and retries until the system answers or the recovery timeout expires. */
   private async readFinalState(keys: readonly Key[]): Promise<void> {
     const { recorder, plan, stall, answers, timeoutMs, environment } = this.context
     const { clock } = environment
@@ -168,7 +168,7 @@ export class Ending {
   /** Finds the nodes that do not serve in a system that is not ready. @returns false */
   private async probeEachNode(): Promise<false> {
     const { run, environment } = this.context
-    // If the system promises progress, its own word that it is not ready is enough.
+    // If the system promises progress, failing its own readiness check is evidence enough.
     if (run.progress !== undefined) return false
     const enoughMs = ATTEMPTS * run.operationTimeoutMs + BRIEF_MS
     await this.probe('each-node', environment.clock.now() + milliseconds(enoughMs))

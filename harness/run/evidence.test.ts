@@ -17,7 +17,7 @@ import { runInMemory } from './simulate.ts'
 const builtIn = await loadCatalog()
 const raft = find('system', builtIn.systems, 'raft')
 
-/** Gets each call with the simulated time in s. Returns an answer instead of the right one, or throws. */
+/** Called with each call and the simulated time in s. May return a wrong answer or throw; undefined lets the call through. */
 type Mistake = (call: Call, atS: number) => unknown
 
 const withMistake =
@@ -87,7 +87,7 @@ const refuseAfter =
   (_, atS) =>
     atS > seconds ? refuse() : undefined
 
-test('a program that throws has crashed, and that is no infrastructure problem', async () => {
+test('a program that throws is reported as a crash, not as an infrastructure failure', async () => {
   const program: System['program'] = (...context) => {
     const start: StartProgram = raft.program!(...context)
     return (world) => {
@@ -108,7 +108,7 @@ test('a program that throws before the cluster is ready is an infrastructure pro
   expect(objections).not.toContain('crash')
 })
 
-test.each(['register', 'set'])('%s: garbage is a violation', async (workload) => {
+test.each(['register', 'set'])('%s: a malformed answer is a violation', async (workload) => {
   const mistake: Mistake = ({ f }, atS) => (f === 'read' && atS > 2 ? 'rubbish' : undefined)
   expect((await judge({ workload, mistake })).objections[0]).toBe('malformed-answer')
 })
@@ -182,7 +182,7 @@ describe('planned faults', () => {
     expect(calls.at(-1)!.invoke.time).toBeGreaterThan(12e9)
   })
 
-  test('a partition that cuts no link is none', async () => {
+  test('a partition that cuts no link is a fault without effect', async () => {
     const plan = { shape: 'isolate', targets: 'all' }
     const { objections } = await judgePlan([{ at: 1, for: 1, fault: 'partition', plan }])
     expect(objections).toEqual(['fault-without-effect'])
@@ -192,7 +192,7 @@ describe('planned faults', () => {
     ['together', ['fault partition #1: the cut links carried no traffic']],
     ['spread', []],
   ] as const)(
-    'a partition of idle links gets a warning: clients %s',
+    'a partition gets a warning only if its links were idle (placement: %s)',
     async (placement, expected) => {
       const plan = { shape: 'clients', targets: ['n3'] }
       const { history } = await judge({

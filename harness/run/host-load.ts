@@ -40,7 +40,7 @@ export const addLoadOfNodes = async (
   own: HostLoad,
   cluster: Pick<RunningCluster, 'readLoad'>,
 ): Promise<HostLoad> => {
-  // The loss of the engine is reported elsewhere.
+  // The loss of the Docker engine is reported elsewhere.
   const load = (await cluster.readLoad?.().catch(() => 0)) ?? 0
   return { ...own, loadPerCore: Math.max(own.loadPerCore, roundToHundredths(load)) }
 }

@@ -21,8 +21,8 @@ const outcomes = async (throws: Error, f: string) => {
   return [...history].map(({ type, process }) => `${process} ${type}`)
 }
 
-describe('what an operation completes as', () => {
-  test('a value that is returned is ok', async () => {
+describe('completion types', () => {
+  test('a call that returns a value is ok', async () => {
     const history = await simulate({ generator: once(write) })
     expect([...history].map(({ type }) => type)).toEqual(['invoke', 'ok'])
   })
@@ -152,10 +152,10 @@ describe('clients', () => {
 
   test.each([
     ['at once', 5, ['0 invoke', '0 info']],
-    // The operation has timed out before; another has begun.
+    // The operation has already timed out, and another has begun.
     ['late', 130, ['0 invoke', '0 info', '1 invoke']],
   ])(
-    'one that says %s that it is broken ends the run, with its operation in doubt',
+    'a client that throws BrokenClient %s ends the run, and its operation is indeterminate',
     async (_, ms, seen) => {
       const clock = new Scheduler()
       const types: string[] = []

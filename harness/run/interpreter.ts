@@ -23,7 +23,7 @@ export interface InterpreterOptions<C extends Call> {
    */
   readonly firstProcess?: number
   readonly clock: Clock
-  /** Opens a client for a thread's next process, with what the process remembers of its earlier ones. */
+  /** Opens a client for a thread's process. `session` is the state that the process keeps across reconnects. */
   readonly open: (thread: number, session: Session) => Promise<Client<C>>
   /** The name of the node that a thread's clients connect to. */
   readonly nodeOf: (thread: number) => string
@@ -42,7 +42,7 @@ export interface InterpreterOptions<C extends Call> {
 export interface RunSettings<C extends Call> {
   /** No call is made at or after this time, ns. */
   readonly until?: number
-  /** Takes the events instead of the history. */
+  /** Receives the events, which then stay out of the history. */
   readonly record?: InterpreterOptions<C>['record']
 }
 
@@ -63,7 +63,7 @@ export class Interpreter<C extends Call> {
   private resume: (() => void) | undefined
   /** When the main loop must resume if nothing completes earlier; ns. */
   private wakeAt = Number.POSITIVE_INFINITY
-  /** The timer for `due`, or for an earlier time. */
+  /** The timer for `wakeAt`, or for an earlier time. */
   private alarm: { readonly at: number; readonly cancel: () => void } | undefined
   /** Whether the main loop is already scheduled to resume for completions. */
   private isWaking = false

@@ -1,4 +1,4 @@
-/** Decides between ok, fail and info, from what a client returns or throws. No other file does. */
+/** Classifies what a client returns or throws as ok, fail or info. This is the only place that does so. */
 import type { Call } from '../../checkers/core/history/history.ts'
 import { codedMessageOf, DefiniteError, MalformedAnswer, Refused } from '../errors.ts'
 import type { ShapeCheck } from './shapes.ts'

@@ -1,4 +1,4 @@
-/** Where a parameter names a workload, a fault or a template, it may name the user's file that exports one. */
+/** Handles parameters that give a user's file in place of the name of a workload, a fault or a template. */
 import { resolve } from 'node:path'
 import { defined } from '../../results/defined.ts'
 import { splitAtColons } from '../../results/platform.ts'
@@ -29,7 +29,7 @@ export const specifyFiles = (
   }
 }
 
-/** Changes the paths among faults and in a template. */
+/** Applies `change` to every file path in `faults` and `template`. */
 export const mapFiles = <P extends Naming>(
   parameters: P,
   change: (file: string, kind: 'faults' | 'templates') => readonly string[],
@@ -47,7 +47,7 @@ export const mapFiles = <P extends Naming>(
   return { ...parameters, ...defined({ faults }), template: first + rest }
 }
 
-/** Replaces the files among faults and in a template by the names of what they export. @throws UsageError */
+/** Replaces the file paths in `faults` and `template` by the names that the files export. @throws UsageError */
 export const nameFiles = <P extends Naming>(parameters: P, catalog: Catalog): P =>
   mapFiles(parameters, (file, kind) => {
     const names = [...catalog[kind]].flatMap(([name, { origin }]) =>

@@ -1,4 +1,4 @@
-/** The plan of a run: what follows from the parameters that a user gives. */
+/** Tests how a run is planned from the user's parameters. */
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../catalog.ts'
 import { planRun } from './plan.ts'

@@ -1,6 +1,6 @@
 /**
- * Turns a request into the record of a run (`run.json`): checks it, fills in what is open, and adds what follows. A
- * complete specification is a request too, so planning a recorded run again gives the same run under a new id.
+ * Turns a request into a run record (`run.json`): validates it, fills in defaults, and adds derived fields. A complete
+ * specification is also a valid request, so planning a recorded run again gives the same run under a new id.
  */
 import { randomBytes } from 'node:crypto'
 import { cpus, release } from 'node:os'
@@ -33,7 +33,7 @@ import { hideOptions } from './secret-options.ts'
 /** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
 export const SIMULATED_PROGRESS_MS = 4000
 
-/** Only programs run without clients: Maelstrom's tutorial does that to watch elections. */
+/** Only programs may use a lower rate: Maelstrom's tutorial runs without clients to watch elections. */
 const LEAST_RATE = 0.1
 
 const host = {

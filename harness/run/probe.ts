@@ -1,7 +1,7 @@
 /**
- * The probe shows whether a system serves at the end of a run: clients go on with the workload until it answers. That
- * works for every workload, also for one without final reads. The operations come after all that is judged, so they
- * stay out of the history, and only their count goes there.
+ * Checks whether a system still serves requests at the end of a run: clients continue the workload until it answers. This
+ * works for every workload, even one without final reads. The probe runs after all checked operations, so the history
+ * records only its counts, not its operations.
  */
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import { ATTEMPTS } from '../../checkers/run/progress.ts'
@@ -17,13 +17,13 @@ import type { Suspects } from './suspects.ts'
 
 export interface ProbeRequest {
   readonly interpreter: Interpreter<Call>
-  /** The next one is used if one has no calls left. */
+  /** Tried in order, each when the previous one has run out of calls. */
   readonly generators: readonly Generator[]
-  /** The answer that ends the probe: any, one to a write, or one at each node that has clients. */
+  /** When the probe succeeds: on any answer, on a successful write, or on an answer from every node that has clients. */
   readonly goal: 'answer' | 'write' | 'each-node'
   /** The operations without side effects. */
   readonly safe: ReadonlySet<string>
-  /** The probe also waits until these have come back. */
+  /** The probe also waits until these nodes and operation types have recovered. */
   readonly suspects?: Suspects | undefined
   /** When to give up; ns. The probe makes a few attempts in any case. */
   readonly deadline: number
@@ -41,7 +41,7 @@ const INTERVAL_NS = milliseconds(10)
 /** How long after the deadline the probe waits for a slow workload to make its attempts. */
 const OVERTIME_NS = seconds(60)
 
-/** A node or a kind of operation that so many calls have not used is not part of the workload any more. */
+/** If this many calls have not used a node or an operation type, the workload no longer uses it. */
 const ENOUGH_CALLS = 100
 
 export const probe = async (request: ProbeRequest): Promise<ProbeResult> => {
@@ -106,7 +106,7 @@ class Tally {
     return nodes.length + kinds.length
   }
 
-  /** The suspects that the probe has tried at least so often. */
+  /** The suspects that the probe has tried at least `leastCalls` times. */
   private listSuspects(leastCalls: number) {
     const list = (part: 'nodes' | 'kinds'): readonly string[] =>
       [...(this.request.suspects?.[part] ?? [])]
@@ -125,7 +125,7 @@ class Tally {
   }
 
   result(): ProbeResult {
-    // Operations that were pending when all suspects had come back prove nothing.
+    // Once all suspects have recovered, failures of operations that were still pending prove nothing.
     const { nodes, kinds } = this.listSuspects(this.hasSucceeded ? Infinity : 1)
     const hasFailed = !this.hasReachedGoal() || nodes.length + kinds.length > 0
     return {

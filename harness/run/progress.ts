@@ -10,7 +10,7 @@ import { writeUnguarded } from '../output-guard.ts'
 
 const STATUS_MS = { terminal: 250, plain: 10_000 }
 
-/** What a run tells while it takes place. */
+/** The interface through which a run reports its progress. */
 export type RunProgress = Pick<Progress, 'printLine' | 'start' | 'stop' | 'handleEvent'>
 
 export class Progress {

@@ -8,7 +8,7 @@ import type { RunRequest } from './request.ts'
 /** @example formatTestCommand(request) // 'npx schism test etcd --workload register --time-limit 60 … --seed 7' */
 export const formatTestCommand = (request: RunRequest): string => {
   const { system, userSystem = system, variables = {}, planFile, faults = [], options } = request
-  // Hosts get all faults that have commands, unless the user says none.
+  // By default, tests of hosts inject every fault that has a command, so "none" must be explicit.
   const hasFaultCommands = typeof userSystem === 'object' && 'faultCommand' in userSystem
   const isQuiet = hasFaultCommands && faults.length === 0 && planFile === undefined
   const words = [

@@ -19,7 +19,7 @@ import { backends } from './backends.ts'
 import { nameFiles } from './own-files.ts'
 import { listCode, listTextOptions, requireTrust } from './trust.ts'
 
-/** A specification in which everything is optional that has a default or follows from the seed. */
+/** A run specification in which fields are optional if they have a default or can be derived from the seed. */
 export interface RunRequest extends Partial<RunSpec> {
   readonly system: string
   readonly seed: number
@@ -88,15 +88,13 @@ export const nameSchedule = (
   throw new UsageError(`${one} and ${other} cannot be combined: choose one`)
 }
 
-/** The run of a finding, without the files that it names. The caller decides on these, and on the rest of its code: see `trust.ts`. */
+/** A finding's run without the files that it names. The caller must decide whether to trust its code: see `trust.ts`. */
 export const specifyFinding = (plan: FindingPlan, catalog: Catalog): RunRequest => {
   const { userSystem: _, workloadFile: __, plugIns: ___, ...spec } = findingSpec.parse(plan)
   return { ...spec, options: selectKnownOptions(plan, catalog) }
 }
 
-/**
- * Reads a finding; undefined if the file is a plan of another kind. @throws UsageError naming the file and the place
- */
+/** Reads a finding; undefined if the file is another kind of plan. @throws UsageError naming the file and the field */
 export const readFinding = (file: string, rules?: FileRules): FindingPlan | undefined => {
   const found = readJson(file, rules)
   if (typeof found !== 'object' || found === null || !('violates' in found)) return undefined

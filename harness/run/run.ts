@@ -44,7 +44,7 @@ export type RunPhases = Pick<
   Partial<Pick<TestRun, 'stopEarly' | 'keepCluster'>>
 
 export interface OnViolation {
-  /** Whether the run is checked as it goes, and ends at its first violation. */
+  /** Whether the run is checked while it is in progress, and ends at its first violation. */
   readonly stops: boolean
   /** Whether its cluster is left running, unless the user has interrupted the run. */
   readonly keepsCluster: boolean
@@ -52,7 +52,7 @@ export interface OnViolation {
 
 export type RemoteContext = Omit<RunContext, 'environment'>
 
-/** A place where not only the cluster runs, but also the clients and the nemesis. */
+/** An environment that runs the clients and the nemesis as well as the cluster. */
 export interface RemoteEnvironment {
   readonly origin?: undefined
   createPhases(context: RemoteContext): RunPhases
@@ -80,7 +80,7 @@ export interface StoredResult extends Reported {
   readonly kept?: readonly KeptNode[]
 }
 
-/** The time for each step of the teardown, ms. After it, the next step begins. */
+/** The timeout for each teardown step, ms. After a timeout, teardown continues with the next step. */
 const STEP_MS = 120_000
 
 /**
@@ -127,7 +127,7 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
     writeWhole(folder, EXECUTED, `${JSON.stringify(executed, null, 2)}\n`),
   )
   progress.printLine('checking the history')
-  // Before the verdict, which quotes the nodes' logs.
+  // The logs are saved first, because the verdict quotes them.
   await attempt('saving the logs', () => testRun.saveLogs(join(folder, files.logs)))
   await attempt('masking secrets in the logs', () => cleanLogs(join(folder, files.logs)))
   const known = reasons.splice(0)
@@ -159,7 +159,7 @@ const runAndJudge = async (asked: RunOptions, uncaught: Uncaught): Promise<Store
   let judged = checked.value
   // Rare: the containers could not be removed, or a driver threw late. The report must mention it.
   if (reasons.length > 0) judged = await reportAgain(withReasons(judged.verdict, reasons))
-  // A thread that exceeded its limits has written nothing.
+  // A checker thread that exceeded its limits has not written a verdict.
   if (!existsSync(join(folder, files.verdict)))
     failuresOf(() => writeVerdict(folder, judged.verdict))
   const run = { ...testRun.run, options: options.run.options }

@@ -1,6 +1,6 @@
 /**
- * The options of a user's system or workload may hold secrets. Those of a built-in one never refer to variables, because a
- * received run can choose them without the user's consent.
+ * The options of a user's system or workload may hold secrets. Options of built-in systems and workloads never expand
+ * variables, because a run from someone else can set them without the user's consent.
  */
 import type { RunSpec } from '../../results/run.ts'
 import type { Catalog } from '../catalog.ts'
@@ -38,10 +38,10 @@ const mapTextOptions = <T extends WithOptions>(
   return { ...run, options: Object.fromEntries(options) }
 }
 
-/** The run as it is stored. */
+/** Replaces the secrets in the options by references, for storage. */
 export const hideOptions = <T extends WithOptions>(run: T, catalog: Catalog): T =>
   mapTextOptions(run, catalog, (text, isSecret) => (isSecret ? referToSecret : hideSecrets)(text))
 
-/** The run as it is executed. @throws UsageError if a variable is not set */
+/** Replaces the references in the options by their secrets, for execution. @throws UsageError if a variable is not set */
 export const revealOptions = <T extends WithOptions>(run: T, catalog: Catalog): T =>
   mapTextOptions(run, catalog, (text) => revealSecrets(text))

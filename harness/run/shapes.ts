@@ -1,6 +1,6 @@
 /**
- * The form that answers must have, for each data type in which the system chooses a part of the answer
- * (`plugin/data-types.ts`). Whether the content is right is a question for the checkers.
+ * The shape that answers must have, for each data type whose answers carry data from the system (`plugin/data-types.ts`).
+ * The checkers decide whether the content is right.
  */
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { DataType } from '../plugin/data-types.ts'
@@ -41,7 +41,7 @@ const answersTo =
   (call, answer) =>
     call.f !== f || fits(answer) ? undefined : expected
 
-/** A refused compare-and-set may say what it saw. */
+/** A failed compare-and-set may return the value that it saw. */
 const register: ShapeCheck = ({ f }, answer) => {
   const seen = f === 'read' ? answer : f === 'cas' && Array.isArray(answer) ? answer[2] : null
   return isIntegerOrNull(seen ?? null) ? undefined : integerOrNull.expected

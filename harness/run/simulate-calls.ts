@@ -8,7 +8,7 @@ import { Interpreter } from './interpreter.ts'
 export interface Simulation<C extends Call> {
   readonly threads?: number
   readonly generator: Generator<C>
-  /** How long a call takes (ms) and what it does; by default 10 ms and its own value. */
+  /** Returns a call's latency (ms) and result. By default a call takes 10 ms and returns its own value. */
   readonly invoke?: (call: C, process: number, nth: number, when: Moment) => Reaction<C>
   readonly onEvent?: (event: HistoryEvent<C>) => void
   readonly safe?: readonly string[]

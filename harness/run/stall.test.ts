@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { StallDetector } from './stall.ts'
 
-/** One client's operations of a second each. */
+/** Whether a stall is detected after one client's operations with these outcomes, each lasting a second. */
 const isStalled = (...outcomes: readonly HistoryEvent['type'][]): boolean => {
   const detector = new StallDetector({ progress: { withinMs: 4500 }, concurrency: 1 })
   const signal = detector.watch()

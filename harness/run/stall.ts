@@ -1,4 +1,4 @@
-/** Notices during a run that the system has broken its promise of progress, so that the final reads do not wait for it in vain. */
+/** Detects during a run that the system has violated its progress promise, so that the final reads stop waiting for it. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -21,7 +21,7 @@ export class StallDetector {
       this.since = undefined
       this.failures = 0
     } else if (type === 'invoke') this.since ??= time
-    // Each client may have had an operation from before.
+    // Each client may have had one older operation in flight, so that many extra failures are needed.
     else if (
       ++this.failures >= ATTEMPTS + concurrency &&
       time - (this.since ?? time) > milliseconds(progress.withinMs)

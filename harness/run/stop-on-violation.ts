@@ -1,6 +1,6 @@
 /**
- * `--stop-on-violation`: checks a run while it goes on, and ends its main phase at the first settled violation. The run
- * then ends as at its time limit, with final reads, so that the ordinary check judges a whole history.
+ * `--stop-on-violation`: checks a run while it is in progress, and ends its main phase at the first definite violation. The
+ * run then finishes normally, with final reads, so that the ordinary check sees a complete history.
  */
 import { hasReason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
@@ -45,7 +45,7 @@ const findViolation = async (
   return result.verdict
 }
 
-/** The early verdict, if a limit has kept the check of the whole history from finding the violation again. */
+/** Returns the early verdict if checking the full history ran out of time or memory before it found the violation again. */
 export const rescueViolation = (
   whole: VerdictRecord,
   early: VerdictRecord,

@@ -1,7 +1,7 @@
 /**
- * The parts of a system that may be dead while the rest serves: nodes whose last operation timed out, and kinds of
- * operations that got answers once, but not the last time. A node that refuses an operation is alive, because a follower
- * may do that for ever.
+ * Tracks the parts of a system that may be dead while the rest works: nodes whose last operation timed out, and operation
+ * types that were answered earlier but not on the last attempt. A node that rejects an operation counts as alive, because a
+ * follower may do that forever.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { isAnswered } from './answers.ts'

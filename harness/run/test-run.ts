@@ -49,7 +49,7 @@ import { followLogs, watchClocks, watchLeaders } from './watchers.ts'
 /** Usual deadline for the cluster to become ready, at its start and after the last heal; ms. */
 export const READY_MS = 60_000
 
-/** The time for each step between the last operation and the last heal, ms. */
+/** The timeout for each step between the last operation and the last heal, ms. */
 const TIDY_UP_MS = 10_000
 
 export class TestRun {
@@ -76,7 +76,7 @@ export class TestRun {
   private nodeWatch: NodeWatch | undefined
   private exits = 0
   private hasBlamedExit = false
-  /** What the main phase has left of the workload's calls. */
+  /** The workload's generator as the main phase left it. */
   private rest: Generator | undefined
   private closed = false
   private cluster: RunningCluster | undefined
@@ -119,7 +119,7 @@ export class TestRun {
     })
   }
 
-  /** Executes the run and heals all faults. @param onProblem is told what went wrong with the infrastructure */
+  /** Executes the run and heals all faults. @param onProblem called with each infrastructure failure */
   async executeAndHeal(onProblem: (problem: Reason) => void): Promise<void> {
     const { environment, overdue } = this.options
     const execute = () => (overdue ? Promise.race([this.execute(), overdue]) : this.execute())
@@ -130,7 +130,7 @@ export class TestRun {
         await environment.drive(this.contact.guard(work))
       } catch (error) {
         if (error instanceof EventStorm) {
-          // Says something about the system, and would go on while faults are healed.
+          // A message storm is the system's fault, not the infrastructure's, and would continue during healing.
           const { events, withinMs } = error
           this.recorder.recordObservation({ kind: 'storm', events, withinMs })
           return
@@ -163,7 +163,7 @@ export class TestRun {
     }
   }
 
-  /** Neither a hang nor an error here may cost the verdict, or hide the error that ended the run. */
+  /** Runs a cleanup step. A hang or an error in it must not prevent the verdict or hide the error that ended the run. */
   private async tidyUp(step: string, work: () => Promise<unknown>): Promise<void> {
     const late = () => new Error(`${step} did not end within ${TIDY_UP_MS / 1000} s`)
     await withDeadline(this.clock, TIDY_UP_MS, () => succeeds(work()), late).catch((error) =>
@@ -175,7 +175,7 @@ export class TestRun {
     try {
       await this.runMainPhase(cluster)
     } catch (error) {
-      // A dead cluster has no leader to isolate. That must be a finding, and not only a fault without effect.
+      // A dead cluster has no leader to isolate. Report that as a finding, not just as a fault without effect.
       const mustExamine = error instanceof FaultWithoutEffect || (await this.mayBeDueToExit(error))
       if (mustExamine && !this.signal.aborted) await this.createEnding(cluster).run()
       await this.blameOrThrow(error)
@@ -189,7 +189,7 @@ export class TestRun {
     return (await this.countExits().catch(() => 0)) > 0
   }
 
-  /** A fault cannot heal a node that ends at each start. The checkers judge that: it is no infrastructure failure. */
+  /** Healing fails if a node crashes at every start. That is for the checkers to judge, and is not an infrastructure failure. */
   private async blameOrThrow(error: unknown): Promise<void> {
     if (!(await this.mayBeDueToExit(error))) throw error
     if (this.hasBlamedExit) return
@@ -305,7 +305,7 @@ export class TestRun {
   }
 
   private recordMisbehaviour(observation: Observation): void {
-    // An engine that shuts down stops the nodes.
+    // When Docker shuts down it stops the nodes, which is not the system's fault.
     if (this.contact.lost.aborted) return
     this.recorder.recordObservation(observation)
     if (observation.kind === 'exit') this.exits++

@@ -23,7 +23,7 @@ export interface Thread<C extends Call> {
   call: C | undefined
   /** The completion of the last call, until it is recorded. */
   completion: NewEvent<C> | undefined
-  /** The invocation of the last call, and what was wrong with its answer. */
+  /** The invocation of the last call, and the error message if its answer was malformed. */
   invocation: HistoryEvent<C> | undefined
   malformed: string | undefined
   /** Counts calls, to detect clients that open only after their call has timed out. */

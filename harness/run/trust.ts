@@ -1,9 +1,9 @@
 /**
- * Decides whether the code that a file names may run. A run, a finding or a plan may come from anywhere, so its code runs
- * only if the user names it now, or has run exactly that code from the same folder before.
+ * Decides whether code that is named in a file may run. A run, a finding or a plan may come from anywhere, so its code runs
+ * only if the user names it on the command line, or has run exactly that code from the same folder before.
  *
- * The memory of earlier commands is in the user's home, one empty file for each digest. Nothing in a run's folder or in
- * the store counts, because whoever sends a folder can write anything into it.
+ * Earlier consent is stored in the user's home, as one empty file per digest. Nothing in a run's folder or in the store
+ * counts as consent, because the sender of a folder controls its contents.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
@@ -24,12 +24,12 @@ export type CodeSpec = Partial<
   SystemSpec & Pick<RunSpec, 'image' | 'workload' | 'schedule' | 'options'>
 >
 
-/** Something that runs and that does not come with schism. */
+/** Executable code that does not ship with schism. */
 export interface Code {
   readonly kind: 'system' | 'image' | 'workload' | 'plugIns' | 'option'
   /** The arguments that name it on the command line. */
   readonly argv: readonly string[]
-  /** The calls that it sends to the nodes as they are, each as JSON. */
+  /** The calls that it sends to the nodes verbatim, each as JSON. */
   readonly statements?: readonly string[]
 }
 
@@ -38,7 +38,7 @@ export const isPartOf = (code: Code, whole: Code): boolean =>
   isDeepStrictEqual(code.argv, whole.argv) &&
   (code.statements ?? []).every((statement) => whole.statements?.includes(statement))
 
-/** This workload sends the calls of a plan to the nodes as they are, and a statement can start a program there. */
+/** This workload sends a plan's calls to the nodes verbatim, and a statement can start a program there. */
 const COMMANDS: WorkloadName = 'commands'
 
 export const listCode = (spec: CodeSpec): readonly Code[] => {
@@ -93,7 +93,7 @@ export const formatCode = ({ argv }: Code): string =>
     ? `${argv[0]} (not shown, because it has invisible characters)`
     : argv.map(quote).join(' ')
 
-/** The user's consent must not hide among the arguments that a sender has chosen. */
+/** Warns about extra container privileges, which a sender could otherwise hide in a long list of arguments. */
 export const warnOfRights = (all: readonly Code[]): string => {
   const argv = all.flatMap((code) => code.argv)
   const options = ['--allow-capability', '--allow-mount'].filter((option) =>
@@ -106,7 +106,7 @@ export const warnOfRights = (all: readonly Code[]): string => {
 const memoryFolder = (): string =>
   resolve(process.env.XDG_STATE_HOME || join(homedir(), '.local/state'), 'schism/trusted')
 
-/** The time of birth tells the project's folder from a later one at the same path. */
+/** The creation time distinguishes the project's folder from a later folder at the same path. */
 const markerOf = (what: unknown): string => {
   const text = JSON.stringify([process.cwd(), statSync('.').birthtimeMs, what])
   return join(memoryFolder(), createHash('sha256').update(text).digest('hex'))
@@ -140,7 +140,7 @@ export const hasOwnVariables = (spec: CodeSpec): boolean => existsSync(markerOf(
 
 /**
  * @param place the file or folder that names the code
- * @param named what the user has chosen, which takes the place of the file's choice
+ * @param named the code that the user has named, which overrides the file's choice
  * @param command the command to which the user can add arguments
  * @throws UsageError with the arguments to add, if the user has not chosen all of the code
  */

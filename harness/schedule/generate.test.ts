@@ -83,19 +83,19 @@ describe('a generated schedule', () => {
     )
   })
 
-  test('a fault that refuses some plans gets another one', () => {
+  test('contains no plan that its fault refuses', () => {
     const picky = testFault(clock, { spares: 'n1' })
     const episodes = generate(5, 300, new Map([['picky', picky]]))
     expect(episodes.length).toBeGreaterThan(5)
     for (const { plan } of episodes) expect(plan).not.toEqual({ targets: ['n1'] })
   })
 
-  test('follows from the seed', () => {
+  test('is determined by the seed', () => {
     expect(generate(5, 60)).toEqual(generate(5, 60))
     expect(generate(5, 60)).not.toEqual(generate(6, 60))
   })
 
-  test('a run without faults has none', () => {
+  test('is empty if no faults are requested', () => {
     expect(generate(5, 60, new Map())).toEqual([])
   })
 })
@@ -108,12 +108,15 @@ test.each([
   ['a kill and a pause', 'kill', ['n1'], 'pause', ['n2'], false],
   ['a killed node and whoever leads', 'kill', ['n1'], 'clock', 'primary', false],
   ['a fault that says nothing of what it acts on', 'lonely', ['n1'], 'clock', ['n2'], false],
-] as const)('%s', (_, a, targetsOfA, b, targetsOfB, expected) => {
-  const first = { fault: a, plan: { targets: [...targetsOfA] } }
-  const second = {
-    fault: b,
-    plan: { targets: typeof targetsOfB === 'string' ? targetsOfB : [...targetsOfB] },
-  }
-  expect(mayOverlap(first, second, all)).toBe(expected)
-  expect(mayOverlap(second, first, all)).toBe(expected)
-})
+] as const)(
+  'mayOverlap gives the expected answer in both orders for %s',
+  (_, a, targetsOfA, b, targetsOfB, expected) => {
+    const first = { fault: a, plan: { targets: [...targetsOfA] } }
+    const second = {
+      fault: b,
+      plan: { targets: typeof targetsOfB === 'string' ? targetsOfB : [...targetsOfB] },
+    }
+    expect(mayOverlap(first, second, all)).toBe(expected)
+    expect(mayOverlap(second, first, all)).toBe(expected)
+  },
+)

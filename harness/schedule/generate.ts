@@ -50,8 +50,8 @@ const hasTargets = ({ acts }: Fault, { members, hasMaelstromFaults }: Topology):
   !(hasMaelstromFaults && members.length === 1 && acts === 'links')
 
 /**
- * The schedule of Maelstrom, which is Jepsen's: the fault begins at once, each episode and each pause lasts from nothing to twice
- * the interval, and only the time limit ends the last one. Programs that give up their retries fail only in such episodes.
+ * Maelstrom's schedule, which comes from Jepsen: the fault starts immediately, and each episode and each pause lasts up to
+ * twice the interval. The last episode may run to the time limit. Only such episodes expose programs that stop retrying.
  */
 const alternate = (request: ScheduleRequest): Schedule => {
   const { faults, timeLimitS, random } = request
@@ -95,7 +95,7 @@ const takeTurns = (request: ScheduleRequest): Schedule => {
   }
 }
 
-/** Leaves out the episodes of a fault that is used up, such as upgrades after the last version. */
+/** Drops episodes beyond a fault's maximum count, such as upgrades past the last version. */
 export const withoutSurplus = (
   { episodes }: Schedule,
   { faults, topology }: Pick<ScheduleRequest, 'faults' | 'topology'>,
@@ -191,7 +191,7 @@ const namedTargets = (plan: Json): readonly string[] | undefined => {
   return Array.isArray(targets) ? targets.map(String) : undefined
 }
 
-/** Abilities that the schedule's episodes need of the machine, by fault. */
+/** The abilities that the schedule's episodes require of the backend, by fault. */
 export const listNeeds = (
   { episodes }: Schedule,
   faults: ReadonlyMap<string, Fault>,

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { seconds, sleep } from '../clock.ts'
 import { episode, play } from '../testing/schedules.ts'
 
-describe('whatever the schedule', () => {
+describe('for any schedule', () => {
   const start = fc.oneof(
     fc.record({ at: fc.integer({ min: 0, max: 50 }) }),
     fc.record({ when: fc.record({ after: fc.record({ ok: fc.integer({ min: 1, max: 80 }) }) }) }),
@@ -26,7 +26,7 @@ describe('whatever the schedule', () => {
     healS: fc.integer({ min: 0, max: 3 }),
   })
 
-  test('one fault is never in place twice, and each episode is healed or said to be skipped', async () => {
+  test('a fault is never active twice, and each episode is healed or recorded as skipped', async () => {
     await fc.assert(
       fc.asyncProperty(
         episodes,

@@ -3,7 +3,7 @@ import type { PlannedEpisode } from '../../results/schedule.ts'
 import { seconds, sleep } from '../clock.ts'
 import { episode, play } from '../testing/schedules.ts'
 
-describe('episodes at times', () => {
+describe('timed episodes', () => {
   test('are injected and healed at their times', async () => {
     const { testRun, message } = await play([episode('kill', { at: 3 })])
     expect(testRun).toEqual([
@@ -32,7 +32,7 @@ describe('episodes at times', () => {
     ])
   })
 
-  test('of one fault wait until the one before is healed', async () => {
+  test('of the same fault wait until the previous episode is healed', async () => {
     const { testRun } = await play([episode('kill', { at: 1 }), episode('kill', { at: 3 })], {
       faults: { kill: { healS: 2 } },
     })
@@ -59,7 +59,7 @@ describe('episodes at times', () => {
     ])
   })
 
-  test('that cannot start in time are a warning', async () => {
+  test('that cannot start in time cause a warning', async () => {
     const { warnings } = await play([episode('slow', { at: 1 }), episode('kill', { at: 4 })], {
       faults: { slow: { injectS: 6 } },
       limitS: 5,
@@ -67,13 +67,13 @@ describe('episodes at times', () => {
     expect(warnings).toEqual(['fault kill #2 was not injected: the main phase ended first'])
   })
 
-  test('are healed when the main phase ends before', async () => {
+  test('are healed when the main phase ends first', async () => {
     const { testRun, message } = await play([episode('kill', { at: 3, for: 9 })], { limitS: 5 })
     expect(testRun).toContain('5 healed kill#0')
     expect(message).toBeUndefined()
   })
 
-  test('draw their targets from the seed and their place', async () => {
+  test('draw their targets from the seed and their index', async () => {
     const targetsOf = async () => {
       const { executed } = await play(
         [1, 4, 7, 10].map((at) => episode('kill', { at, plan: { targets: 'one' } })),
@@ -187,8 +187,8 @@ describe('a fault that fails', () => {
     expect([message, warnings]).toEqual([undefined, ['fault kill #1 had no effect: nobody leads']])
   })
 
-  // Found by a hunt: a disk error ended a node just as the healing of another fault had started it.
-  test('to heal has time as long as another fault may prevent it', async () => {
+  // Found by a hunt: a disk error crashed a node just after healing another fault had restarted it.
+  test('to heal gets extra time while another active fault may be the cause', async () => {
     const killWhileCut = (heals: (nowS: number) => boolean) =>
       play([episode('cut', { at: 1, for: 20 }), episode('kill', { at: 2 })], {
         faults: { kill: { heals } },
@@ -199,7 +199,7 @@ describe('a fault that fails', () => {
     )
   })
 
-  test('an injection and a heal that hang have a deadline', async () => {
+  test('by hanging in its injection or heal times out', async () => {
     const inject = await play([episode('kill', { at: 1 })], {
       faults: { kill: { injectS: 'hang' } },
     })

@@ -18,7 +18,7 @@ export interface InjectorOptions extends PerformerOptions {
   readonly triggers: Triggers
   /** Whether a fault without effect is only a warning instead of ending the run. */
   readonly lenientFaults: boolean
-  /** Whether the run never repeats exactly, so that a further question to the cluster does no harm. */
+  /** Whether the run is nondeterministic, so that an extra query to the cluster cannot break its replay. */
   readonly isInexact?: boolean
 }
 
@@ -30,7 +30,7 @@ class Deferred {
   })
 }
 
-/** As the reason of the signal: the remaining episodes are left out on purpose, and need no warning. */
+/** An abort reason: the remaining episodes are skipped on purpose, so they need no warning. */
 export const STOPPED = 'the run was stopped at a violation'
 
 export class Injector {
@@ -39,7 +39,7 @@ export class Injector {
   private readonly performer: Performer
   /** Resolved when an episode ends: healed, replaced or skipped. */
   private readonly ends: readonly Deferred[]
-  /** Episodes whose trigger has come. */
+  /** Episodes whose trigger has fired. */
   private readonly triggered = new Set<number>()
   private readonly start: number
 
@@ -68,7 +68,7 @@ export class Injector {
       ),
     )
     const failed = results.find((result) => result.status === 'rejected')
-    // A warning for each remaining episode would bury the one error, such as the loss of the engine.
+    // A warning for each remaining episode would bury the one error, such as the loss of the Docker engine.
     const isBroken = signal.reason instanceof EnvironmentError || (failed && this.options.isInexact)
     for (const number of this.options.schedule.episodes.keys()) {
       if (this.performer.isOver(number)) continue
@@ -80,9 +80,9 @@ export class Injector {
   }
 
   /**
-   * Slow injections and heals delay the episodes after them, above all on a busy machine. The main phase goes on for
-   * those, because a run that lacks a planned fault has no verdict.
-   * @returns a signal that aborts when they have ended, or with `signal`; undefined if the run need not wait
+   * Slow injections and heals delay later episodes, especially on a busy host. The main phase is extended for these
+   * episodes, because a run that misses a planned fault gets no verdict.
+   * @returns a signal that aborts when they have ended or when `signal` aborts; undefined if no episode is late
    */
   findLateEpisodes(signal: AbortSignal): AbortSignal | undefined {
     const { schedule, lenientFaults, recorder } = this.options
@@ -168,7 +168,7 @@ export class Injector {
         break
       }
       await this.waitForEnd(active, signal)
-      // Findings, and hunts on virtual time, depend on exact times.
+      // The extra query would shift the exact timing that findings and simulated hunts depend on.
       const { lenientFaults, isInexact, schedule } = this.options
       if ((isInexact || !lenientFaults) && schedule.calls === undefined)
         await performer.recordRemark(active)

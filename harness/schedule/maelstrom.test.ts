@@ -1,4 +1,4 @@
-/** The schedules of programs, against the figures of Jepsen's generator in challenge 3c. */
+/** Compares the schedules of programs with the statistics of Jepsen's generator in challenge 3c. */
 import { expect, test } from 'vitest'
 import { loadPlugIn } from '../catalog.ts'
 import { random } from '../random.ts'

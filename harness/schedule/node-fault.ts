@@ -8,7 +8,7 @@ import type { Random } from '../plugin/random.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { planTargets, resolveTargets, type Targets, targets, unknownTargets } from './targets.ts'
 
-/** The schema of a plan that says nothing but which nodes are hit. */
+/** The schema of a plan that has only `targets`. */
 export const targetsOnly = z.strictObject({ targets })
 
 export interface NodeFault<
@@ -30,7 +30,7 @@ export interface NodeFault<
     wanted: readonly string[],
     plan: P,
   ) => Promise<readonly string[]>
-  /** Hits these nodes. @returns what the history records as done; nothing: the nodes */
+  /** Injects the fault on these nodes. @returns the details to record in the history; undefined records just the nodes */
   readonly inject: (
     cluster: ClusterFor<NoInfer<A>>,
     nodes: readonly string[],

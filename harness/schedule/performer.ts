@@ -13,7 +13,7 @@ import type { Random } from '../plugin/random.ts'
 import type { Recorder } from '../recorder.ts'
 import { round } from './times.ts'
 
-/** Deadlines for each step of a fault that names no others, ms. */
+/** Default deadlines for each step of a fault, ms. */
 export const DEADLINES_MS = { injection: 120_000, evidence: 60_000, heal: 60_000 } as const
 
 /** Runs a step of a fault. @throws EnvironmentError if it exceeds its deadline; the step is not stopped */
@@ -60,7 +60,7 @@ const NO_INJECTION: Injection = { targets: [], done: null }
 
 export class Performer {
   private readonly results = new Map<number, ExecutedEpisode>()
-  /** Episodes whose faults are in place: they may prevent that another one heals. */
+  /** The active episodes. One of them may prevent another episode from healing. */
   private readonly active = new Set<number>()
   private readonly begun = new Set<number>()
   private readonly start: number
@@ -129,7 +129,7 @@ export class Performer {
     }
   }
 
-  /** What the fault has to say about an episode that is about to end. */
+  /** The fault's optional warning about an episode that is about to end. */
   async findRemark({ number, injection }: ActiveEpisode): Promise<string | undefined> {
     const { cluster, faults } = this.options
     const fault = faults.get(this.episode(number).fault)!
@@ -138,7 +138,7 @@ export class Performer {
     return fault.remark(cluster, injection).catch(() => undefined)
   }
 
-  /** Records that remark as a warning. */
+  /** Records the result of `findRemark` as a warning. */
   async recordRemark(active: ActiveEpisode): Promise<void> {
     const remark = await this.findRemark(active)
     if (remark === undefined) return
@@ -253,7 +253,7 @@ export class Performer {
     })
   }
 
-  /** Polls for evidence until it is positive or the time is up, which does not count while something may prevent it. */
+  /** Polls until the evidence holds or time runs out. The timeout restarts as long as `isPrevented` returns true. */
   private async pollEvidence(
     ask: () => Promise<Evidence>,
     isPrevented = () => false,

@@ -5,7 +5,7 @@ import { randomSchedules } from './testing/random-schedules.ts'
 /** Chosen for their variety: links, nodes, a clock and a disk, some at the same time. */
 const FIRST_SEED = 2
 
-it('after three random schedules etcd takes writes, nothing is left, and every episode has its evidence', async () => {
+it('after three random schedules etcd accepts writes, no fault lingers, and every episode has evidence', async () => {
   const outcomes = await randomSchedules({
     catalog: await loadCatalog(),
     system: 'etcd',

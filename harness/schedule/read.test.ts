@@ -46,7 +46,7 @@ const waiting = (when: unknown, changes: object = {}) => {
 }
 
 describe('a schedule from a file', () => {
-  test('is for the system that it names, if any', () => {
+  test('is rejected if it names another system', () => {
     const { system, ...rest } = { system: 'etcd', episodes: [episode()] }
     expect(read({ system, ...rest }).episodes).toHaveLength(1)
     expect(read({ system, schedule: rest }).episodes).toHaveLength(1)
@@ -55,7 +55,7 @@ describe('a schedule from a file', () => {
     expect(() => read({ system: 'nats', schedule: rest })).toThrow(other)
   })
 
-  test('comes back as it was generated, also out of a run.json', () => {
+  test('is read back unchanged, also from a run.json', () => {
     const { episodes } = generateSchedule({ faults, topology, timeLimitS: 60, random: random(9) })
     expect(read({ episodes }).episodes).toEqual(episodes)
     expect(read({ id: 'a run', schedule: { episodes } }).episodes).toEqual(episodes)
@@ -248,12 +248,12 @@ describe('a schedule from a file', () => {
       /episodes\.0\.at: active from 5 to 10 s, which overlaps the quiet window from 8 to 10 s/,
     ],
     ['an executed schedule that is none', { executed: [3] }, /plan\.json: /],
-  ])('%s is refused with the place and what was expected', (_, content, message) => {
+  ])('is rejected in one line that says where and why: %s', (_, content, message) => {
     expect(() => read(content)).toThrow(message)
     expect(() => read(content)).toThrow(/^[^\n]+$/)
   })
 
-  test('a system that does not report its leader has no target or trigger for it', () => {
+  test('cannot use the leader as a target or trigger if the system does not report it', () => {
     const nobody = { topology: { ...topology, hasPrimaries: false } }
     expect(() => read({ episodes: [episode({ plan: { targets: 'leader' } })] }, nobody)).toThrow(
       /does not report its leader, so `leader` cannot be a target/,
@@ -263,7 +263,7 @@ describe('a schedule from a file', () => {
     )
   })
 
-  test('a file that is not there is named', () => {
+  test('that does not exist is reported with its path', () => {
     expect(() => readSchedule('/nowhere/plan.json', 'etcd', context)).toThrow(
       /\/nowhere\/plan\.json: cannot be read/,
     )

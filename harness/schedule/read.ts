@@ -9,9 +9,7 @@ import { executedSchedule, replayOf, type Schedule, schedule } from '../../resul
 import { messageOf, UsageError } from '../errors.ts'
 import { checkSchedule, formatFirstIssue, type ScheduleContext } from './check.ts'
 
-/**
- * Reads a schedule for a system. @throws UsageError naming the file, the place, what was found and what was expected
- */
+/** Reads a schedule for a system. @throws UsageError naming the file, the field, what was found and what was expected */
 export const readSchedule = (file: string, system: string, context: ScheduleContext): Schedule => {
   const content = readContent(file)
   if (content.system !== undefined && content.system !== system)

@@ -31,7 +31,7 @@ describe('targets', () => {
       ['n4', 's1'],
       ['n4', 's1'],
     ],
-  ])('%j', async (wanted, names) => {
+  ])('%j resolves to %j', async (wanted, names) => {
     expect(await resolve(wanted)).toEqual(names)
   })
 
@@ -43,7 +43,7 @@ describe('targets', () => {
     [{ role: 'server', pick: 'majority' }, 3],
     [{ role: 'followers', pick: 'one' }, 1],
   ])(
-    '%j is drawn: so many, the same from the same seed, others from others',
+    '%j selects the right number of nodes, and the seed determines which',
     async (wanted, size) => {
       const drawn = await Promise.all([1, 2, 3, 4, 5, 6, 7, 8].map((seed) => resolve(wanted, seed)))
       for (const names of drawn) expect(new Set(names).size).toBe(size)

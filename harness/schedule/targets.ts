@@ -13,7 +13,7 @@ import type { Random } from '../plugin/random.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { random } from '../random.ts'
 
-/** Words for targets, with their meaning. */
+/** Target keywords and their meanings. */
 export const targetWords = {
   primary: 'the node that reports itself as leader',
   leader: 'same as primary',
@@ -27,7 +27,7 @@ type TargetWord = keyof typeof targetWords
 
 const picks = ['one', 'minority', 'majority', 'all'] as const
 
-/** A word, a role or service (all its nodes, or as many as `pick` says), or a list of nodes, roles and services. */
+/** A keyword, a role or service (all its nodes, or as many as `pick` says), or a list of nodes, roles and services. */
 export const targets = z.union(
   [
     z.string().min(1),
@@ -57,13 +57,13 @@ export const expandNames = (
   return [...new Set(expanded)]
 }
 
-/** Everything that can be at the end of a link, except clients: nodes, then helpers. */
+/** All link endpoints except clients: nodes, then helpers. */
 export const listEnds = (of: Pick<Cluster, 'nodes' | 'helpers'> | Topology): readonly Member[] => [
   ...('nodes' in of ? of.nodes : of.members),
   ...(of.helpers ?? []),
 ]
 
-/** The names among the ends of links that are no node, helper, role or service. */
+/** The link endpoints in `names` that match no node, helper, role or service. */
 export const unknownEnds = (names: readonly string[], topology: Topology): readonly string[] =>
   unknownTargets(names, { ...topology, members: listEnds(topology) })
 
@@ -265,7 +265,7 @@ export const maxTargetCount = (
   return Math.min(having, countTargets[('pick' in meant && meant.pick) || 'all'](having))
 }
 
-/** The same plan for other nodes, if it names any. */
+/** Retargets a plan at `victim`. A plan without targets is returned unchanged. */
 export const aimAt = (plan: Json, victim: Json): Json => {
   if (typeof plan !== 'object' || plan === null) return plan
   if ('targets' in plan) return { ...plan, targets: victim }

@@ -36,12 +36,12 @@ describe.each([...templates])('template %s', (name, template: Template) => {
     expect(template.source.length).toBeGreaterThan(10)
   })
 
-  test('makes a schedule that can be carried out, within a minute as it is', () => {
+  test('makes a valid schedule that fits into a minute with its default parameters', () => {
     for (const nodes of [Math.max(3, template.needs.nodes ?? 1), 5])
       expect(make(name, { nodes, limitS: 60 }).episodes).not.toEqual([])
   })
 
-  test('makes one with any parameters, the same from the same seed', () => {
+  test('makes the same schedule from the same seed, for any parameters', () => {
     const values = fc.record(
       Object.fromEntries(
         Object.entries(template.parameters).map(([key, option]) => [key, anyValue(option)]),
@@ -58,7 +58,7 @@ describe.each([...templates])('template %s', (name, template: Template) => {
   })
 })
 
-describe('bad input', () => {
+describe('a template request is rejected for', () => {
   test.each([
     [
       'an unknown template',
@@ -86,7 +86,7 @@ describe('bad input', () => {
     expect(() => make(asked)).toThrow(message)
   })
 
-  test('more than fits into the time limit', () => {
+  test('a schedule that exceeds the time limit', () => {
     expect(() => make('isolate-leader-then-heal:for=50', { limitS: 60 })).toThrow(
       /--template isolate-leader-then-heal:for=50: episodes\.1: ends at 110 s: after the time limit of 60 s/,
     )

@@ -14,14 +14,14 @@ describe('triggers', () => {
       }
     }
 
-  test('after n ok operations, and a delay', async () => {
+  test('fire after n ok operations plus a delay', async () => {
     const { testRun } = await play([episode('kill', { when: { after: { ok: 5 }, plus: 0.5 } })], {
       beside: ops(1, 9),
     })
     expect(testRun[0]).toBe('5.5 inject kill#0')
   })
 
-  test('on the nth leader change; the first leader does not count as a change', async () => {
+  test('fire on the nth leader change; the first leader does not count as a change', async () => {
     const { testRun } = await play([episode('kill', { when: { on: 'leader-change', nth: 2 } })], {
       beside: async ({ clock, recorder }) => {
         for (const primaries of [['n1'], [], ['n1'], ['n2'], ['n1', 'n2'], ['n3']]) {
@@ -33,7 +33,7 @@ describe('triggers', () => {
     expect(testRun[0]).toBe('5 inject kill#0')
   })
 
-  test('on a log line of one node', async () => {
+  test('fire on a matching log line of the named node', async () => {
     const when = { on: 'log', pattern: 'became leader at term \\d+', node: 'n2' } as const
     const { testRun } = await play([episode('kill', { when })], {
       beside: async ({ clock, triggers }) => {
@@ -51,7 +51,7 @@ describe('triggers', () => {
     expect(testRun[0]).toBe('3 inject kill#0')
   })
 
-  test('on another episode, by name or place', async () => {
+  test('fire when another episode, given by name or index, is installed or healed', async () => {
     const { testRun } = await play([
       episode('cut', { at: 2, name: 'first' }),
       episode('kill', { when: { on: 'installed', episode: 'first', plus: 0.5 } }),
@@ -64,7 +64,7 @@ describe('triggers', () => {
     ])
   })
 
-  test('one that ends an episode counts from its injection', async () => {
+  test('that end an episode count operations from its injection', async () => {
     const { testRun } = await play(
       [episode('cut', { at: 3.5, for: 30, until: { after: { ok: 4 } } })],
       { beside: ops(1, 20) },
@@ -72,7 +72,7 @@ describe('triggers', () => {
     expect(testRun).toContain('7 heal cut#0')
   })
 
-  test('one that does not fire in time is a warning, and the episode is recorded as skipped', async () => {
+  test('that do not fire in time cause a warning, and the episode is recorded as skipped', async () => {
     const { testRun, warnings, executed, message } = await play([
       episode('kill', { when: { after: { ok: 5 }, within: 4 } }),
       episode('cut', { when: { on: 'leader-change' } }),

@@ -126,7 +126,7 @@ export class Triggers {
     for (const [, callbacks] of due) for (const came of callbacks) came()
   }
 
-  /** The first observation shows the initial leader. A change means that no current leader led before. */
+  /** The first observation shows the initial leader. After that, any leader that is new since the last report is a change. */
   private handleObservation(value: Observation): void {
     if (value.kind !== 'primaries' || value.primaries.length === 0) return
     const before = this.leaders

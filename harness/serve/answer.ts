@@ -1,16 +1,16 @@
-/** Sends answers, with headers that forbid caching, framing, content sniffing and referrers. */
+/** Sends HTTP responses, with headers that forbid caching, framing, content sniffing and referrers. */
 import type { ServerResponse } from 'node:http'
 
-/** The answer to a request. */
+/** An HTTP response. */
 export interface Answer {
   readonly status?: number
   readonly type: string
   readonly headers?: Readonly<Record<string, string>>
-  /** The whole body, or what writes and ends it. */
+  /** The body, or a function that streams it and ends the response. */
   readonly body: string | Buffer | ((response: ServerResponse) => void)
 }
 
-/** Headers of every answer. Pages replace the content policy. */
+/** Default headers for every response. HTML pages override the content security policy. */
 const always: Readonly<Record<string, string>> = {
   'Cache-Control': 'no-store',
   'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'",
@@ -29,7 +29,7 @@ export const json = (body: object, status = 200): Answer => ({
 
 export const failure = (status: number, error: string): Answer => json({ error }, status)
 
-/** Sends an answer; without its body if the method is HEAD. */
+/** Sends a response, omitting the body for HEAD. */
 export const respond = (
   response: ServerResponse,
   method: string,

@@ -6,7 +6,7 @@ import { failuresOf } from '../errors.ts'
 export interface ShownCampaign extends Omit<CampaignRecord, 'traits' | 'situations' | 'findings'> {
   readonly runs: number
   readonly situations: number
-  /** The traits of runs that have found most, for their number of runs. */
+  /** The traits with the highest gain per run, best first. */
   readonly favoured: readonly { readonly trait: string; readonly runs: number }[]
   readonly findings: readonly (Omit<CampaignRecord['findings'][0], 'plan'> & {
     readonly summary: string
@@ -14,9 +14,9 @@ export interface ShownCampaign extends Omit<CampaignRecord, 'traits' | 'situatio
 }
 
 export interface CampaignsAnswer {
-  /** The one that ran last comes first. */
+  /** Most recently active first. */
   readonly campaigns: readonly ShownCampaign[]
-  /** Records that cannot be read. */
+  /** Errors for records that could not be read. */
   readonly problems: readonly string[]
   readonly hasDashboard: boolean
 }

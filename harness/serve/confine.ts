@@ -19,7 +19,7 @@ export const confinedRun = (store: string, id: string): string | undefined => {
   }
 }
 
-/** Files that the server reads by itself. */
+/** Files that the server reads even when the request does not name them. */
 const own = [files.run, files.history, files.verdict, files.report, files.logs]
 
 const isPlainOrAbsent = (path: string): boolean => {
@@ -27,7 +27,7 @@ const isPlainOrAbsent = (path: string): boolean => {
   return stats === undefined || stats.isFile() || stats.isDirectory()
 }
 
-/** The path of a file in a folder from `confinedRun`; undefined if it is not a plain file, or behind a link. */
+/** Resolves a file in a folder from `confinedRun`. Returns undefined unless it is a regular file reached without symlinks. */
 export const confinedFile = (folder: string, path: string): string | undefined => {
   const parts = path.split('/')
   const isOdd = (part: string): boolean =>

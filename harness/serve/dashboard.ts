@@ -1,4 +1,4 @@
-/** BullMQ's own dashboard, Bull Board, for the queues of all sessions that run. It is read-only. */
+/** Serves Bull Board, a BullMQ dashboard, read-only for the queues of all active sessions. */
 
 import type { RequestListener } from 'node:http'
 import { createBullBoard } from '@bull-board/api'
@@ -13,7 +13,7 @@ import { backends } from '../run/backends.ts'
 
 const PATH = '/queue'
 
-/** The dashboard's page asks for a font on the internet. Nothing may leave the machine. */
+/** Blocks the web font that the dashboard loads, because no request may leave this machine. */
 const POLICY =
   "default-src 'self' data:; style-src 'self' 'unsafe-inline'; script-src 'self' 'unsafe-inline'; frame-ancestors 'none'"
 

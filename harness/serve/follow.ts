@@ -1,6 +1,6 @@
 /**
- * Follows runs in progress: reads their histories as they grow, and reports the progress until there is a verdict. A
- * run that several pages watch is read once, and one that nobody watches is not read at all.
+ * Tails the histories of runs in progress, and reports progress until there is a verdict. Pages that watch the same run
+ * share one reader. A run without watchers is not read.
  */
 import { existsSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'

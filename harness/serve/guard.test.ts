@@ -17,7 +17,7 @@ const status = (change: Partial<Asking>, at = gate) => {
 }
 
 describe('the token', () => {
-  test('in the address becomes a cookie, and the address loses it', () => {
+  test('moves from the URL into a cookie', () => {
     expect(asked({ url: '/?token=right-token' })).toEqual({
       kind: 'welcome',
       location: '/',
@@ -28,7 +28,7 @@ describe('the token', () => {
     })
   })
 
-  test('never leads to another server', () => {
+  test('never causes a redirect to another host', () => {
     const paths = ['//evil.example/', '///x', '/.//evil.example/', '/a/..//evil.example/']
     for (const path of paths) {
       const url = `${path}?token=right-token`
@@ -37,7 +37,7 @@ describe('the token', () => {
     expect(status({ url: 'http://evil.example/?token=right-token' })).toBe(400)
   })
 
-  test('is needed for everything, whole and under this port’s name', () => {
+  test('is required, must match exactly, and must be in this port’s cookie', () => {
     expect(asked(inside)).toMatchObject({ kind: 'admitted', path: '/api/runs' })
     const wrong = ['', 'right-toke', 'right-token2', 'RIGHT-TOKEN']
     for (const token of wrong) {
@@ -46,16 +46,16 @@ describe('the token', () => {
     }
     expect(status({})).toBe(401)
     expect(status({ cookie: 'schism-8009=right-token' })).toBe(401)
-    // A wrong one in the address is not made good by a cookie.
+    // A valid cookie does not make up for a wrong token in the URL.
     expect(status({ ...inside, url: '/?token=wrong' })).toBe(401)
   })
 })
 
-describe('the Host', () => {
+describe('the Host header', () => {
   const hosts = (at: Gate, ...names: readonly string[]) =>
     names.map((host) => status({ ...inside, host }, at))
 
-  test('of a server for this machine alone is a name of this machine, with the port', () => {
+  test('must be a loopback name with the right port if the server listens on loopback', () => {
     const good = ['127.0.0.1:8008', 'localhost:8008', 'LOCALHOST:8008', '[::1]:8008']
     expect(new Set(hosts(gate, ...good))).toEqual(new Set(['admitted']))
     const bad = ['evil.example:8008', '127.0.0.1', '127.0.0.1:8009', '10.0.0.1:8008', '']
@@ -64,7 +64,7 @@ describe('the Host', () => {
     expect(status({ ...inside, host: undefined })).toBe(403)
   })
 
-  test('of a server for others is any number, or the name it was given, but no other name', () => {
+  test('of a public server may be any IP address or its configured name, but not a foreign name', () => {
     const open = { ...gate, host: '0.0.0.0' }
     expect(hosts(open, '10.0.0.1:8008', '[fd00::1]:8008', 'localhost:8008')).toEqual([
       'admitted',
@@ -76,7 +76,7 @@ describe('the Host', () => {
     expect(hosts(named, 'runs.example:8008', 'evil.example:8008')).toEqual(['admitted', 403])
   })
 
-  test('is looked at before the token', () => {
+  test('is checked before the token', () => {
     expect(status({ host: 'evil.example:8008', url: '/?token=right-token' })).toBe(403)
   })
 })
@@ -88,7 +88,7 @@ describe('methods', () => {
     expect(status({ ...inside, method: 'HEAD' })).toBe('admitted')
   })
 
-  test('that change something come from the server’s own page', () => {
+  test('that change state require the server’s own Origin', () => {
     const post = { ...inside, method: 'POST' }
     expect(status({ ...post, origin: 'http://127.0.0.1:8008' })).toBe('admitted')
     const others = [undefined, 'null', 'http://evil.example', 'http://localhost:8008']
@@ -96,7 +96,7 @@ describe('methods', () => {
   })
 })
 
-test('only this machine reaches a loopback address', () => {
+test('isLoopback accepts only loopback addresses and localhost', () => {
   expect(['127.0.0.1', '127.8.8.8', '::1', 'localhost'].map(isLoopback)).not.toContain(false)
   expect(['0.0.0.0', '::', '10.0.0.1', '127.evil.example'].map(isLoopback)).not.toContain(true)
 })

@@ -1,8 +1,8 @@
 /**
- * Decides which requests `schism serve` accepts. Pages of other sites in the same browser can send requests to this
- * server, and can make their own name resolve to this machine (DNS rebinding). So the Host header must name the address
- * that the server listens on, and every request needs the token: first in the address, later in a cookie that scripts
- * cannot read and that other sites' requests do not carry. Changes must also come from the server's own page.
+ * Decides which requests `schism serve` accepts. Other sites open in the same browser can send requests to this server, and
+ * can point their own host name at this machine (DNS rebinding). So the Host header must name the server's address, and
+ * every request needs the token: first in the URL, then in an HttpOnly, SameSite cookie. A POST must also have the server's
+ * own Origin.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -14,7 +14,7 @@ export interface Gate {
   readonly host: string
 }
 
-/** The parts of a request that decide. */
+/** The request fields that `admit` checks. */
 export interface Asking {
   readonly method: string
   readonly url: string
@@ -25,7 +25,7 @@ export interface Asking {
 
 export type Admission =
   | { readonly kind: 'admitted'; readonly path: string; readonly query: URLSearchParams }
-  /** The address had the right token: redirect to the same address without it, and set the cookie. */
+  /** The URL had the right token: set the cookie and redirect to the same URL without the token. */
   | { readonly kind: 'welcome'; readonly location: string; readonly cookie: string }
   | { readonly kind: 'refused'; readonly status: 400 | 401 | 403 | 405; readonly says: string }
 
@@ -47,7 +47,7 @@ export const admit = (asking: Asking, gate: Gate): Admission => {
     searchParams.delete('token')
     const query = searchParams.size === 0 ? '' : `?${searchParams}`
     const cookie = `${cookieName(gate)}=${gate.token}; Path=/; HttpOnly; SameSite=Strict`
-    // Two slashes at the start would mean another server.
+    // A leading `//` would redirect to another host.
     const location = `/${pathname.replace(/^\/+/, '')}${query}`
     return { kind: 'welcome', location, cookie }
   }
@@ -82,7 +82,7 @@ const cookieOf = (header: string | undefined, gate: Gate): string => {
   return pairs.find((pair) => pair.startsWith(name))?.slice(name.length) ?? ''
 }
 
-/** Takes the same time for every wrong token, so that the time reveals nothing about the right one. */
+/** Compares in constant time, so that timing reveals nothing about the token. */
 const isToken = (given: string, { token }: Gate): boolean =>
   timingSafeEqual(digest(given), digest(token))
 

@@ -4,7 +4,7 @@ import { ProgressCounter } from './progress.ts'
 const done = (second: number, f = 'read') =>
   ({ index: 0, time: second * 1e9, process: 0, type: 'ok', f, value: null }) as const
 
-test('the last minute is told second by second, the present one last', () => {
+test('okPerSecond covers the last minute and ends with the current second', () => {
   const counter = new ProgressCounter()
   for (const second of [0, 0, 5]) counter.add(done(second))
   expect(counter.progress.okPerSecond).toEqual([2, 0, 0, 0, 0, 1])
@@ -13,7 +13,7 @@ test('the last minute is told second by second, the present one last', () => {
   expect(counter.progress.okPerSecond).toEqual([...Array.from({ length: 59 }, () => 1), 2])
 })
 
-test('kinds without number are told together, and lose no operation', () => {
+test('operation kinds beyond the limit are grouped, and every operation is still counted', () => {
   const counter = new ProgressCounter()
   for (let kind = 0; kind < 1000; kind++) counter.add(done(1, `kind ${kind}`))
   counter.add(done(2, 'kind 0'))

@@ -1,4 +1,4 @@
-/** What has happened in a running run so far, updated event by event. */
+/** Summarizes a run in progress, updated event by event. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { line } from '../../results/report/text.ts'
@@ -15,14 +15,14 @@ export type Progress = ProgressCounter['progress']
 
 const SECONDS = 60
 const WARNINGS_MAX = 5
-/** A history from another tool may have any number of kinds; the rest are counted together. */
+/** An imported history may have any number of distinct `f` values. Those beyond this limit are counted as `others`. */
 const KINDS_MAX = 50
 
-/** Takes the events of one run in their order. Fields of events from other tools may have any type. */
+/** Consumes one run's events in order. Events from other tools may have fields of any type. */
 export class ProgressCounter {
   private readonly kinds = new Map<string, KindCounts>()
   private readonly okInSecond = new Map<number, number>()
-  /** Faults in force. */
+  /** Active faults, by episode. */
   private readonly active = new Map<
     unknown,
     { readonly fault: string; readonly targets: string; readonly sinceS: number }
@@ -48,7 +48,7 @@ export class ProgressCounter {
       leaders,
       warnings,
       kinds: [...this.kinds.values()],
-      /** ok operations in each of the last seconds, the present one last. */
+      /** ok operations per second over the last minute, ending with the current second. */
       okPerSecond: Array.from(
         { length: second - first + 1 },
         (_, at) => this.okInSecond.get(first + at) ?? 0,

@@ -12,7 +12,7 @@ const rowOf = (id: string, p99Ms: number | undefined): RunRow =>
     ...(p99Ms === undefined ? {} : { counts: { p99Ms } }),
   }) as unknown as RunRow
 
-test('what has no number comes last, whichever way the table is sorted', () => {
+test('rows without a value come last in both sort directions', () => {
   const rows = [rowOf('a', undefined), rowOf('b', 2), rowOf('c', undefined), rowOf('d', 1)]
   const sorted = (sort: string) =>
     tablePage(rows, new URLSearchParams({ sort })).runs.map(({ id }) => id)

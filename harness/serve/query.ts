@@ -1,4 +1,4 @@
-/** Filters, sorts and pages the table of runs, as its address says. */
+/** Filters, sorts and paginates the table of runs according to the query string. */
 import { type RunRow, rowOutcomes } from '../../results/archive/row.ts'
 import { type Selection, selectRuns } from '../../results/archive/select.ts'
 import { tally } from '../../results/tally.ts'
@@ -20,7 +20,7 @@ export type TablePage = ReturnType<typeof tablePage>
 
 const PAGE = 100
 
-/** The page of the table for an address. Ignores invalid parameters. O(runs). */
+/** Returns the page of the table that the query selects. Ignores invalid parameters. */
 export const tablePage = (rows: readonly RunRow[], query: URLSearchParams) => {
   const matched = selectRuns(rows, selectionOf(query))
   const sorted = inOrder(matched, query.get('sort') ?? '')
@@ -31,7 +31,7 @@ export const tablePage = (rows: readonly RunRow[], query: URLSearchParams) => {
     matched: matched.length,
     from,
     runs: sorted.slice(from, from + PAGE),
-    /** What the filters can be set to, with how many runs have it. */
+    /** The possible values of each filter, with their run counts. */
     choices: {
       systems: counted(rows, ({ system }) => [system]),
       workloads: counted(rows, ({ workload }) => [workload]),
@@ -56,7 +56,7 @@ const selectionOf = (query: URLSearchParams): Selection => {
   }
 }
 
-/** `p99` sorts upwards, `-p99` downwards. By default, the newest run comes first. */
+/** `p99` sorts in ascending order, `-p99` in descending order. By default, the newest run comes first. */
 const inOrder = (rows: readonly RunRow[], text: string): readonly RunRow[] => {
   const name = text.replace(/^-/, '')
   if (!Object.hasOwn(orders, name)) return rows

@@ -39,7 +39,7 @@ export const fileAnswer = (path: string): Answer => ({
   },
 })
 
-/** The run as a zip archive, which is created while it is sent, so that it needs no memory. */
+/** Streams the run as a zip archive, without holding it in memory. */
 export const zipAnswer = (folder: string, id: string): Answer => ({
   type: 'application/zip',
   headers: { 'Content-Disposition': `attachment; filename="${id}.zip"` },
@@ -57,7 +57,7 @@ const sendZip = (folder: string, id: string, response: ServerResponse): void => 
     if (bytes === 0) zip.addBuffer(Buffer.alloc(0), `${id}/${path}`)
     else
       zip.addReadStreamLazy(`${id}/${path}`, options, (give) => {
-        // The history of a running test still grows.
+        // Stop at the declared size, because a running test's history is still growing.
         reading = createReadStream(full, { end: bytes - 1 })
         give(null, reading)
       })

@@ -1,4 +1,4 @@
-/** The page of `schism serve` in a browser: the table, a run, one that goes on, two compared, a history. */
+/** Tests the `schism serve` page in a browser: the table, finished and live runs, comparison, and run history. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { complaintsAbout, launched, patience } from '../../results/report/testin
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
 import type { Served } from './server.ts'
 
-// Compiled, as workers are.
+// Load the compiled code, because worker threads need it.
 const load = async (file: string): Promise<unknown> =>
   import(join(import.meta.dirname, '../../dist', file))
 const { serve } = (await load('harness/serve/server.js')) as typeof import('./server.ts')
@@ -81,7 +81,7 @@ afterAll(async () => {
   rmSync(root, { recursive: true, force: true })
 })
 
-/** A page of the server, at a place behind `#`; with all that the browser complains about. */
+/** Opens the page at a URL fragment, and collects browser errors in `complaints`. */
 const opened = async (place: string): Promise<Page> => {
   const page = await context.newPage()
   const origin = new URL(served.url).origin
@@ -94,7 +94,7 @@ const cells = (page: Page, table: string, column: number) =>
   page.locator(`${table} tbody tr td:nth-child(${column})`).allInnerTexts()
 const seeds = (page: Page) => cells(page, '#runs', 7)
 
-test('the table is sorted by its heads, newest first at the beginning', async () => {
+test('the table starts newest first, and clicking a column header sorts it', async () => {
   const page = await opened('/')
   await expect.poll(() => seeds(page), patience).toEqual(['3', '2', '1', '7'])
   await page.click('th button:text("p99")')
@@ -102,13 +102,13 @@ test('the table is sorted by its heads, newest first at the beginning', async ()
   await page.click('th button:text("p99")')
   await expect.poll(() => seeds(page), patience).toEqual(['1', '2', '3', '7'])
   expect(await page.getAttribute('th:has(button:text("p99"))', 'aria-sort')).toBe('ascending')
-  // The address holds the order: whoever opens it sees the same.
+  // The sort order is in the URL, so a shared link shows the same table.
   expect(page.url()).toContain('sort=p99')
   expect(complaints).toEqual([])
   await page.close()
 })
 
-test('the table is searched and filtered, by keyboard as well', async () => {
+test('the table can be searched from the keyboard and filtered', async () => {
   const page = await opened('/')
   await expect.poll(() => seeds(page), patience).toHaveLength(4)
   await page.focus('input[name=search]')
@@ -125,7 +125,7 @@ test('the table is searched and filtered, by keyboard as well', async () => {
   await page.close()
 })
 
-test('a run shows what it was as text, and leads to its report, which has nothing of the server', async () => {
+test('a run page escapes HTML and links to a sandboxed report that cannot reach the server', async () => {
   const page = await opened('/')
   await page.click('#runs a:text("2026-01-02")')
   await expect
@@ -138,7 +138,7 @@ test('a run shows what it was as text, and leads to its report, which has nothin
     page.click('a:text("Open the report")'),
   ])
   await expect.poll(() => report.title(), patience).toMatch(/^VIOLATION/)
-  // An origin of its own: it neither has the cookie nor may it ask.
+  // The report has an opaque origin, so it can neither use the cookie nor call the API.
   expect(await report.evaluate('self.origin')).toBe('null')
   const asks = `fetch('/api/runs').then(() => 'answered', () => 'refused')`
   expect(await report.evaluate(asks)).toBe('refused')
@@ -146,7 +146,7 @@ test('a run shows what it was as text, and leads to its report, which has nothin
   await Promise.all([report.close(), page.close()])
 })
 
-test('two runs are chosen and compared', async () => {
+test('two runs can be selected and compared', async () => {
   const page = await opened('/')
   await page.check('input[aria-label="compare a-set"]')
   await page.check('input[aria-label="compare b-register-2"]')
@@ -169,14 +169,14 @@ test('the history of a configuration is drawn and listed over time', async () =>
   expect(await page.locator('.chart .sign').count()).toBe(3)
   const points = await page.getAttribute('.chart polyline.p99', 'points')
   const heights = points!.split(' ').map((point) => Number(point.split(',')[1]))
-  // Slower is higher, and the axis begins at the top.
+  // Higher latency is drawn higher up, which means a smaller y in SVG.
   expect(heights).toEqual(heights.toSorted((a, b) => b - a))
   expect(new Set(heights).size).toBe(3)
   expect(complaints).toEqual([])
   await page.close()
 })
 
-test('a run that goes on is watched until its verdict, and judged again', async () => {
+test('a live run updates until it has a verdict, and can then be checked again', async () => {
   const { run, verdict, history } = samples.register
   const folder = createRunFolder(store, 'c-live')
   writeRun(folder, { ...run, id: 'c-live', faults: [], schedule: { episodes: [] } })
@@ -213,7 +213,7 @@ test('a run that goes on is watched until its verdict, and judged again', async 
   await page.close()
 })
 
-test('without the token there is nothing', async () => {
+test('a browser without the token gets 401', async () => {
   const stranger = await browser.newContext()
   const page = await stranger.newPage()
   const response = await page.goto(new URL(served.url).origin)

@@ -26,7 +26,7 @@ import {
 } from '../../results/store.ts'
 import type { Served, ServeOptions } from './server.ts'
 
-// Compiled, as workers are.
+// Load the compiled code, because worker threads need it.
 const load = async (file: string): Promise<unknown> =>
   import(join(import.meta.dirname, '../../dist', file))
 const { serve } = (await load('harness/serve/server.js')) as typeof import('./server.ts')
@@ -91,13 +91,13 @@ interface Got {
   readonly body: Buffer
 }
 
-/** A request exactly as it is written: no client tidies the path. */
+/** Sends a raw request, so that the path is not normalized. */
 const send = (path: string, options: RequestOptions = {}, to = reader): Promise<Got> =>
   new Promise((resolve, reject) => {
     const token = new URL(to.url).searchParams.get('token')
     const headers = { cookie: `schism-${to.port}=${token}`, ...options.headers }
     const sent = request(
-      // A connection of its own: the server closes idle ones.
+      // Use a new connection each time, because the server closes idle ones.
       { agent: false, host: '127.0.0.1', port: to.port, path, ...options, headers },
       (response) => {
         const chunks: Buffer[] = []
@@ -115,8 +115,8 @@ const send = (path: string, options: RequestOptions = {}, to = reader): Promise<
 const json = async (path: string, options: RequestOptions = {}, to = reader) =>
   JSON.parse(String((await send(path, options, to)).body))
 
-describe('who may ask', () => {
-  test('nobody without the token; with it in the address once, then by its cookie', async () => {
+describe('authentication', () => {
+  test('requires the token, first in the URL and then in the cookie', async () => {
     const none = { headers: { cookie: '' } }
     for (const path of ['/', '/api/runs', '/runs/a-set/report', '/runs/a-set/zip'])
       expect((await send(path, none)).status, path).toBe(401)
@@ -129,13 +129,13 @@ describe('who may ask', () => {
     expect((await send('/', { headers: { cookie } })).status).toBe(200)
   })
 
-  test('nobody under another name, nor by another method', async () => {
+  test('rejects a foreign Host, an unsupported method, and a POST without Origin', async () => {
     expect((await send('/', { headers: { host: 'evil.example' } })).status).toBe(403)
     expect((await send('/', { method: 'DELETE' })).status).toBe(405)
     expect((await send('/api/runs', { method: 'POST' })).status).toBe(403)
   })
 
-  test('two servers have two tokens', async () => {
+  test('uses a different token for each server', async () => {
     const other = await start()
     expect(other.url.split('token=')[1]).not.toBe(reader.url.split('token=')[1])
     expect(reader.url.split('token=')[1]).toMatch(/^[\w-]{32}$/)
@@ -145,7 +145,7 @@ describe('who may ask', () => {
 describe('no path leads out of the store', () => {
   const status = async (path: string) => (await send(path)).status
 
-  test('by its words', async () => {
+  test('through .. or encoded characters', async () => {
     const outs = [
       '/runs/../secret.txt/files/x',
       '/runs/%2e%2e/files/secret.txt',
@@ -166,7 +166,7 @@ describe('no path leads out of the store', () => {
     expect(await status('/runs/%zz/files/x')).toBe(400)
   })
 
-  test('by a link', async () => {
+  test('through a symlink', async () => {
     const folder = keep('d-links', 'set')
     symlinkSync(secret, join(folder, 'link.txt'))
     symlinkSync(root, join(folder, 'up'))
@@ -180,7 +180,7 @@ describe('no path leads out of the store', () => {
     expect(listed.map(({ path }: { path: string }) => path)).not.toContain('link.txt')
   })
 
-  test('by a link in the place of a file that is read unasked', async () => {
+  test('through a symlink that replaces a file the server reads implicitly', async () => {
     for (const name of [files.history, files.report, files.verdict, files.run]) {
       const id = `f-${name.replace('.', '-')}`
       const folder = keep(id, 'set')
@@ -235,7 +235,7 @@ describe('runs', () => {
     expect(String(body)).not.toContain('evil()')
   })
 
-  test('show their report, made when it is asked for and not kept', async () => {
+  test('serve a stored report, or render one on request without saving it', async () => {
     const { status, headers, body } = await send('/runs/a-set/report')
     expect(status).toBe(200)
     expect(headers['content-security-policy']).toMatch(/^sandbox allow-scripts;/)
@@ -248,7 +248,7 @@ describe('runs', () => {
     expect(String((await send('/runs/c-unfinished/report')).body)).toContain('no verdict')
   })
 
-  test('show their files as text, whatever is in them', async () => {
+  test('serve their files as plain text, even if they contain HTML', async () => {
     const { headers, body } = await send('/runs/a-set/files/logs/n1.log')
     expect(headers).toMatchObject({
       'content-type': 'text/plain; charset=utf-8',
@@ -280,7 +280,7 @@ describe('changes', () => {
   const check = (to: Served, origin = `http://127.0.0.1:${to.port}`) =>
     send('/api/runs/g-again/check', { method: 'POST', headers: { origin } }, to)
 
-  test('are refused, unless they were allowed: then a run is judged again', async () => {
+  test('are refused by default; if allowed, a run can be checked again', async () => {
     const folder = keep('g-again', 'register', 'no verdict')
     expect((await check(reader)).status).toBe(403)
     expect(existsSync(join(folder, files.verdict))).toBe(false)
@@ -294,7 +294,7 @@ describe('changes', () => {
     expect(existsSync(join(folder, files.report))).toBe(true)
   })
 
-  test('keep the report of a run that has its verdict, and of no other', async () => {
+  test('save a rendered report only if the run has a verdict', async () => {
     const free = await start({ changes: 'allowed' })
     for (const id of ['d-kept', 'e-unfinished']) {
       keep(id, 'register', id === 'd-kept' ? 'verdict' : 'no verdict')
@@ -304,7 +304,7 @@ describe('changes', () => {
     expect(existsSync(join(store, 'e-unfinished', files.report))).toBe(false)
   })
 
-  test('cannot be asked of anything but a run', async () => {
+  test('are limited to checking an existing run', async () => {
     const writer = await start({ changes: 'allowed' })
     const headers = { origin: `http://127.0.0.1:${writer.port}` }
     const post = async (path: string) =>
@@ -315,8 +315,8 @@ describe('changes', () => {
   })
 })
 
-describe('a run that goes on', () => {
-  test('is told as it grows, and that it ended', async () => {
+describe('a live run', () => {
+  test('streams its progress and then its verdict', async () => {
     const id = 'h-live'
     const folder = createRunFolder(store, id)
     const { run, verdict, history } = samples.set
@@ -372,7 +372,7 @@ describe('a run that goes on', () => {
   })
 })
 
-test('a port that is in use is one clear line, and nothing is left', async () => {
+test('a port in use or an unavailable address causes a clear error', async () => {
   await expect(start({ port: reader.port })).rejects.toMatchObject({
     name: 'EnvironmentError',
     message:
@@ -382,7 +382,7 @@ test('a port that is in use is one clear line, and nothing is left', async () =>
   await expect(start({ host: '203.0.113.7' })).rejects.toThrow(/does not have that address/)
 })
 
-test('ends at once, though somebody watches', async () => {
+test('the server closes even while a client is watching a live run', async () => {
   const one = await start()
   const watching = send('/api/runs/c-unfinished/live', {}, one).catch((error: Error) => error)
   await send('/api/runs', {}, one)

@@ -1,6 +1,6 @@
 /**
- * What the server answers to each address. Everything is read from the store when it is requested. Slow work is done
- * on a thread of its own, one job at a time, so that the server keeps answering.
+ * The routes of `schism serve`. Data is read from the store on request. Slow work runs on a worker thread, one job at a
+ * time, so the server stays responsive.
  */
 import { existsSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
@@ -47,7 +47,7 @@ export interface Request {
 /** How many runs of a configuration are listed. */
 const HISTORY_MAX = 300
 
-/** How long the list of runs is reused. */
+/** How long the list of runs is cached. */
 const FRESH_MS = 1000
 
 export class Site {
@@ -129,7 +129,7 @@ export class Site {
     return path === undefined ? failure(404, 'no such file in this run') : fileAnswer(path)
   }
 
-  /** The runs with the same configuration as one: how many are violations, and the last ones, the oldest first. */
+  /** Summarizes the runs with the same configuration as run `id`: the violation count and the latest runs, oldest first. */
   private configurationHistory(id: string): Answer {
     const row = this.rowOf(id)
     if (row === undefined) return noRun
@@ -153,7 +153,7 @@ export class Site {
       body: (response) => {
         response.write('retry: 2000\n\n')
         const leave = this.followers.watch(folder, (progress) => {
-          // A client that reads slowly misses events instead of getting them all later.
+          // Drop events for a slow client instead of buffering them.
           if (!response.writableNeedDrain) response.write(`data: ${JSON.stringify(progress)}\n\n`)
         })
         response.on('close', leave)
@@ -168,12 +168,12 @@ export class Site {
     return this.inBackground('compareRuns', [one, other], (found) => json(found as RunDifference))
   }
 
-  /** The stored report of a run, or a new one, which is stored if changes are allowed and the run has a verdict. */
+  /** Serves the stored report or renders a new one. Saves the new one if changes are allowed and the run has a verdict. */
   private async report(folder: string): Promise<Answer> {
     const path = join(folder, files.report)
     const page = await pageFiles()
     const stored = existsSync(path) ? readRegular(path) : undefined
-    // The policy would block the script of another version of schism.
+    // The content security policy would block the script in a report from another schism version.
     if (stored?.includes(page.script) && stored.includes(page.style))
       return reportPage(stored, page)
     return this.inBackground('makeReport', folder, (result) => {
@@ -184,7 +184,7 @@ export class Site {
     })
   }
 
-  /** Runs the checkers of a run again: the only request that changes anything. */
+  /** Reruns the checkers on a run. This is the only POST route. */
   private async checkAgain(path: string, id: string): Promise<Answer> {
     if (path !== `/api/runs/${id}/check`) return failure(405, 'method not allowed: expected GET')
     if (this.options.changes === 'refused')
@@ -196,7 +196,7 @@ export class Site {
     return json({ verdict, row: this.rowOf(id) })
   }
 
-  /** If a run is too large for the memory of the thread, only this answer fails. */
+  /** Runs a task on the worker thread. If the thread runs out of memory, only this request fails. */
   private inBackground(
     name: keyof typeof import('./thread.ts'),
     task: unknown,
@@ -217,7 +217,7 @@ const htmlAnswer = (body: string | Buffer, policy: string): Answer => ({
   headers: { 'Content-Security-Policy': policy },
 })
 
-/** The page of the server itself: a script and a style, which request everything else. */
+/** The single-page app. Its inline script fetches all data from the API. */
 const indexPage = async (): Promise<Answer> => {
   const page = await pageFiles(join(import.meta.dirname, 'page'))
   const body = htmlPage(
@@ -233,8 +233,8 @@ const indexPage = async (): Promise<Answer> => {
 }
 
 /**
- * A report may come from anywhere, so the policy inside it counts for nothing. Only schism's own script may run, and
- * in an origin of its own, from which it cannot send requests to this server.
+ * A stored report is untrusted, and so is its embedded content security policy. This header allows only schism's own script,
+ * in a sandboxed origin that cannot send requests to this server.
  */
 const reportPage = (body: string | Buffer, page: PageFiles): Answer =>
   htmlAnswer(body, `sandbox allow-scripts; frame-ancestors 'none'; ${reportPolicy(page)}`)

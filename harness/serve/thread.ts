@@ -1,4 +1,4 @@
-/** The work of `schism serve` that takes long for a large run, on a thread of its own. */
+/** Tasks of `schism serve` that are slow for large runs. They run on a worker thread. */
 import { difference, type RunDifference } from '../../results/archive/difference.ts'
 import { readStored, toldVerdict } from '../../results/archive/stored.ts'
 import { sideOf, storedHistory } from '../../results/archive/stored-history.ts'

@@ -1,4 +1,4 @@
-/** For tests only: one cluster of a system in containers, for all tests of a block. */
+/** For tests only: a container cluster shared by all tests in a `describe` block. */
 import { afterAll, beforeAll } from 'vitest'
 import type { RunningCluster } from '../cluster/cluster.ts'
 import { dockerCluster } from '../cluster/docker/docker.ts'
@@ -13,7 +13,7 @@ interface Wanted {
   readonly name: string
   readonly system: System
   readonly nodes: number
-  /** The defaults where absent. */
+  /** Overrides for the system's default options. */
   readonly options?: OptionValues
 }
 
@@ -21,11 +21,11 @@ export interface SharedCluster {
   readonly options: OptionValues
   /** @throws before the first test of the block */
   readonly cluster: RunningCluster
-  /** Closes what a test opened, when the block is over. */
+  /** Registers a resource to be closed after the last test of the block. */
   closeLater<T extends { close(): unknown }>(opened: T): T
 }
 
-/** Called in a `describe`: up and ready before its first test, down after the last one. */
+/** Call this inside a `describe`. The cluster is ready before the first test and torn down after the last. */
 export const sharedCluster = ({ name, system, nodes, options = {} }: Wanted): SharedCluster => {
   const values = { ...defaultsOf(system.options), ...options }
   let running: RunningCluster | undefined

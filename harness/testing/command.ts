@@ -1,4 +1,4 @@
-/** The command line as it is built, in the process of the tests: a process for each call would mostly load modules. */
+/** Runs the built CLI inside the test process. A new process per call would spend most of its time loading modules. */
 import { Console } from 'node:console'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -11,7 +11,7 @@ const built = pathToFileURL(
 
 export interface Ended {
   readonly exitCode: number
-  /** Without the last end of line, as `execa` has it. */
+  /** Without the trailing newline, as in `execa`. */
   readonly stdout: string
   readonly stderr: string
 }
@@ -21,10 +21,10 @@ export interface Surroundings {
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** The folder and the environment belong to the process. */
+/** Commands run one at a time, because the working directory and the environment are global to the process. */
 const inTurn = oneAtATime()
 
-/** `schism` in a folder, where no engine answers. */
+/** Returns a function that runs `schism` in `cwd`. By default, Docker is unreachable. */
 export const commandIn =
   ({ cwd, env = {} }: Surroundings) =>
   (...args: readonly string[]): Promise<Ended> =>
@@ -49,13 +49,13 @@ const run = async (args: readonly string[], { cwd, env }: Surroundings): Promise
     globalThis.console = before.console
     chalk.level = before.level
     process.chdir(before.cwd)
-    // In place: a plain object would hide later changes from `homedir` and `tmpdir`, in all tests that share this process.
+    // Restore in place. If `process.env` became a plain object, `homedir` and `tmpdir` would miss changes by later tests.
     for (const name of Object.keys(process.env)) if (!(name in before.env)) delete process.env[name]
     Object.assign(process.env, before.env)
   }
 }
 
-/** What is written to a stream of the process until the end. */
+/** Captures writes to stdout or stderr until `end` is called. */
 const heard = (to: NodeJS.WriteStream) => {
   const chunks: Buffer[] = []
   const { write } = to

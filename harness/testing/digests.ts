@@ -1,6 +1,6 @@
 /**
- * Fingerprints of trials: of every event of the history, of what became of the schedule and of every verdict. Run by
- * itself it plays the seeds that it is given and prints theirs: `digests.ts FROM TO STEP`.
+ * Computes a digest of each simulated run, covering its history, its executed fault schedule and its verdict. As a script,
+ * `digests.ts FROM TO STEP` runs those seeds and prints their digests.
  */
 import { createHash } from 'node:crypto'
 import { pathToFileURL } from 'node:url'
@@ -8,10 +8,10 @@ import { loadCatalog } from '../catalog.ts'
 import { drawRun } from '../hunt/draw.ts'
 import { runInMemory } from '../run/simulate.ts'
 
-/** How long a run is, simulated s: faults come and go, and 200 of them take seconds. */
+/** Simulated seconds per run: long enough to inject and heal faults, short enough that 200 runs take only seconds. */
 const TIME_LIMIT_S = 2
 
-/** The fingerprints of the seeds from `from` to `to`, each `step`th; the systems that can be simulated take turns. */
+/** Returns the digests of every `step`th seed from `from` to `to`. The seed also selects the simulated system. */
 export const digestsOf = async (
   from: number,
   to: number,

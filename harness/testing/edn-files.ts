@@ -1,4 +1,4 @@
-/** For tests only: histories in Jepsen's notation, in a folder of their own, and the command line in that folder. */
+/** For tests only: writes histories in Jepsen's EDN format to a temporary folder, and runs the CLI there. */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ export const ednFolder = () => {
   return {
     folder,
     schism,
-    /** Checks histories. */
+    /** Runs `schism check --json` and parses its results. */
     judged: async (...args: string[]) => {
       const { stdout, exitCode } = await schism('check', '--json', ...args)
       return { exitCode, results: JSON.parse(stdout).results }
@@ -27,7 +27,7 @@ export const ednFolder = () => {
   }
 }
 
-/** A process reads 1 although 2 was acknowledged: sequential, and not linearizable. */
+/** A process reads 1 although 2 was acknowledged: sequentially consistent, but not linearizable. */
 export const staleRead: readonly string[] = [
   event(0, 'invoke', 'write', '[:x 1]'),
   event(0, 'ok', 'write', '[:x 1]'),

@@ -1,4 +1,4 @@
-/** For tests only: faults that take the time they are told to on a clock, and a recorder that keeps all. */
+/** For tests only: fake faults with configurable durations, and a recorder that keeps every event. */
 import { z } from 'zod'
 import type { EventInput, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
@@ -15,16 +15,16 @@ const schema = z.strictObject({ targets })
 export interface Behaviour {
   readonly acts?: NonNullable<Fault['acts']>
   readonly replaces?: true
-  /** s that an injection and a heal take; `hang` never ends. */
+  /** How many seconds injecting and healing take. With `hang`, they never finish. */
   readonly injectS?: number | 'hang'
   readonly healS?: number | 'hang'
-  /** Why no injection is possible. */
+  /** If set, every injection fails with this message. */
   readonly refuses?: string
-  /** Whether the nth injection takes hold; always, unless given. */
+  /** Whether the nth injection takes effect. By default, all do. */
   readonly holds?: (nth: number) => boolean
-  /** Whether the fault is gone after a heal, by the time in s; always, unless given. */
+  /** Whether the fault is gone after a heal, given the current time in seconds. By default, it always is. */
   readonly heals?: (nowS: number) => boolean
-  /** The one node that no plan may hit. */
+  /** The fault refuses plans whose first target is this node. */
   readonly spares?: string
 }
 
@@ -70,7 +70,7 @@ export const testTopology = (size = 3): Topology => ({
   hasPrimaries: true,
 })
 
-/** A cluster of nodes that do nothing; `n1` leads. */
+/** A cluster of nodes that do nothing; `n1` is the primary. */
 export const testCluster = (size = 3): Cluster => ({
   ...clusterOf(
     testTopology(size).members.map((member) => ({
@@ -82,7 +82,7 @@ export const testCluster = (size = 3): Cluster => ({
   primaries: async () => ['n1'],
 })
 
-/** Keeps every event with its time in s, and tells it. */
+/** Stores every event with its timestamp, and passes it to a listener. */
 export class TestRecorder {
   readonly events: HistoryEvent[] = []
 
@@ -110,12 +110,12 @@ export class TestRecorder {
     return this.add({ process: 'nemesis', type: 'info', f: 'observe', value })
   }
 
-  /** An operation of a client that was acknowledged. */
+  /** Records an acknowledged client write. */
   ok(): HistoryEvent {
     return this.add({ process: 0, type: 'ok', f: 'write', value: 1 })
   }
 
-  /** `3 inject kill#0`: what happened when, in s. */
+  /** Returns one line per fault event, such as `3 inject kill#0`: time in seconds, phase, fault and episode. */
   testRun(): readonly string[] {
     return this.events.flatMap(({ f, value, time, type }) => {
       const record = value as FaultRecord

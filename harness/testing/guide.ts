@@ -10,7 +10,7 @@ interface Step {
   readonly text: string
 }
 
-/** The sections that have steps. */
+/** Parses a docs page into sections, and keeps those that contain steps. */
 export const readGuide = (page: string) =>
   readFileSync(join(import.meta.dirname, '../../docs', page), 'utf8')
     .split(/^## /m)
@@ -29,7 +29,10 @@ const stepsOf = ([, file, text = '']: RegExpMatchArray): readonly Step[] =>
         .map((line) => ({ text: line }))
     : [{ file, text }]
 
-/** A command must succeed, or end as its comment says: `# exit code 1: lost`. @returns the folder that it has changed to */
+/**
+ * Writes a file or runs a command. A command must succeed, unless a comment such as `# exit code 1: lost` says otherwise.
+ * @returns the working directory after the step
+ */
 export const perform = async ({ file, text }: Step, at: string): Promise<string> => {
   if (file !== undefined) {
     writeFileSync(join(at, file), text)

@@ -1,8 +1,8 @@
-/** For tests: the least program that has something to do with all of its world. */
+/** For tests: a minimal program that uses storage, messages, the clock and the log. */
 import type { StartProgram } from '../plugin/program.ts'
 import type { System } from '../plugin/system.ts'
 
-/** `put` keeps a value, `save` one that is safe when it answers, `get` tells it, `fall` ends in an error. */
+/** `put` stores a value, `save` also syncs it before replying, `get` returns it, and `fall` throws. */
 const keeper: StartProgram = (world) => {
   world.log('begins')
   return {

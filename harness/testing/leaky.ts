@@ -1,10 +1,10 @@
-/** For tests that give a marked secret to a system that repeats it. */
+/** For tests that give a canary secret to a system that echoes it, and then look for leaks. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const SECRET = 'canary-7341'
 
-/** Sets the title of a terminal. */
+/** An escape sequence that sets the terminal's title. */
 export const ESCAPE = '\u001b]0;title\u0007'
 
 /** The files in a folder that contain the secret or the escape. */

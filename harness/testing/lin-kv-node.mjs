@@ -1,7 +1,7 @@
-// A Maelstrom node for the workload lin-kv: node lin-kv-node.mjs [MODE]. It is correct only as the single node.
+// A Maelstrom node for the workload lin-kv: node lin-kv-node.mjs [MODE]. It is correct only in a one-node cluster.
 //
 //   correct        (default) a linearizable store that keeps its data in memory
-//   never-start    ends before it has read anything
+//   never-start    exits before reading any input
 //   lose-writes    acknowledges every write, and forgets every third
 //   refuse         answers every request with "temporarily unavailable"
 //   refuse-writes  answers only reads
@@ -12,8 +12,8 @@
 //   mute-n1        n0 is correct, and n1 ignores all clients
 //   crash          throws an uncaught TypeError at the 21st request
 //   garbage        answers every third read without a value
-//   garbage-code   answers every third read with an error whose code is a text
-//   print-garbage  prints a line that is no message at the 21st request
+//   garbage-code   answers every third read with an error whose code is a string
+//   print-garbage  prints a line that is not a message at the 21st request
 //
 // An argument that starts with "@" names a file that contains the mode, so that one command can change its behaviour.
 import { readFileSync } from 'node:fs'

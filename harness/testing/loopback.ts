@@ -1,13 +1,13 @@
-/** For tests of clients against a server of the test's own: a cluster of one node on loopback. */
+/** For testing clients against a fake server: a one-node cluster on loopback. */
 import type { AddressInfo, Server, Socket } from 'node:net'
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { Client, ClientContext } from '../plugin/client.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { OptionValues } from '../plugin/options.ts'
 
-/** A test's own server, one at a time, with all connections to it. */
+/** Manages one test server at a time, and tracks its connections. */
 export class Loopback {
-  /** The connections so far, until it is stopped. */
+  /** All connections accepted since the last `stop`. */
   readonly sockets = new Set<Socket>()
   private server: Server | undefined
 
@@ -34,7 +34,7 @@ export class Loopback {
 
 const never = new AbortController().signal
 
-/** What a call fails with. @throws when it completes */
+/** Invokes the call and returns its error. @throws if the call succeeds */
 export const failureOf = async <C extends Call>(
   client: Client<C>,
   call: C,
@@ -49,7 +49,7 @@ export const failureOf = async <C extends Call>(
   throw new Error(`completed with ${String(value)}`)
 }
 
-/** A client's surroundings where the one node listens on `port`, whatever port is asked for. */
+/** Returns a client context with a single node, all of whose endpoints map to `port` on loopback. */
 export const onLoopback = (port: number, options: OptionValues = {}): ClientContext => {
   const node: ClusterNode = {
     name: 'n1',
@@ -61,7 +61,7 @@ export const onLoopback = (port: number, options: OptionValues = {}): ClientCont
   return { cluster: clusterOf([node]), node, options }
 }
 
-/** A cluster that has these nodes and can do nothing. */
+/** A stub cluster with the given nodes and no capabilities. */
 export const clusterOf = (nodes: readonly ClusterNode[]): ClientContext['cluster'] => ({
   nodes,
   uptimeMs: () => 0,

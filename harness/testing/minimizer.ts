@@ -1,4 +1,4 @@
-/** Runs the minimizer on a system that a test describes by a function. Its clock is the number of runs. */
+/** Runs the minimizer against a fake system defined by a function. Time is measured in executed runs. */
 import type { RunRecord } from '../../results/run.ts'
 import type { Catalog } from '../catalog.ts'
 import { isPossible } from '../minimize/minimize.ts'

@@ -14,7 +14,7 @@ const splice = fc.record({
   inserted: fc.constantFrom('', '', ...fragments),
 })
 
-/** The text with one to three pieces removed, inserted or replaced. */
+/** Generates copies of the text with one to three pieces removed, inserted or replaced. */
 export const mutatedText = (text: string): fc.Arbitrary<string> =>
   fc.noBias(fc.array(splice, { minLength: 1, maxLength: 3 })).map((splices) =>
     splices.reduce((now, { place, removed, inserted }) => {
@@ -24,8 +24,8 @@ export const mutatedText = (text: string): fc.Arbitrary<string> =>
   )
 
 /**
- * The text of damaged data. Most of it has the right syntax, so that it gets beyond the parser.
- * @param more odd values of this format
+ * Generates serialized mutations of `data`. Most are syntactically valid, so they get past the parser.
+ * @param more extra edge-case values for this format
  */
 export const mutatedData = (
   data: unknown,
@@ -37,7 +37,7 @@ export const mutatedData = (
     { weight: 1, arbitrary: mutatedText(format(data)) },
   )
 
-/** A command line in which one or two words are replaced, damaged or added. The command's name stays. */
+/** Generates command lines with one or two arguments replaced, damaged or added. The command name is kept. */
 export const mutatedArgv = (
   [command, ...argv]: readonly string[],
   more: readonly string[],

@@ -1,10 +1,10 @@
-/** For tests: what the check of a growing history says about the prefixes of a whole one. */
+/** For tests: runs the checks for an in-progress history on prefixes of a complete one. */
 import { type Checker, unlimited } from '../../checkers/core/checker.ts'
 import { History } from '../../checkers/core/history/history.ts'
 import { GROWING } from '../../checkers/shared/quiescence.ts'
 import { keepSettled } from '../judge/growing/settled.ts'
 
-/** The anomalies that would stop a run, as `length: checker type`, in `count` evenly spaced prefixes. */
+/** Checks `count` evenly spaced prefixes, and lists the anomalies that would stop a run as `length: checker type`. */
 export const findStops = (
   history: History,
   checkers: Readonly<Record<string, Checker>>,

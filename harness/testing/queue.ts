@@ -7,7 +7,7 @@ import { pathInPackage } from '../version.ts'
 
 const SCHISM = join(process.cwd(), pathInPackage('bin/schism.mjs'))
 
-/** What a command needs to work with the workers of `startQueue`. */
+/** The environment that a command needs to talk to the workers of `startQueue`. */
 export const queueEnv = { SCHISM_QUEUE_SECRET: 'shared by the tests of the queue' }
 
 export interface Place {
@@ -29,7 +29,7 @@ export const startSchism = (args: readonly string[], { cwd, env, bin = SCHISM }:
     output.on('data', (chunk) => {
       printed += chunk
     })
-  /** Waits until it has printed this. @throws Error if it ends first */
+  /** Waits until the output matches `pattern`. @throws Error if the process exits first */
   const awaitText = async (pattern: RegExp): Promise<void> => {
     while (!pattern.test(printed)) {
       if (child.exitCode !== null) throw new Error(`ended without ${pattern}:\n${printed}`)

@@ -16,7 +16,7 @@ const readEvents = (path: string): readonly unknown[] =>
     .slice(0, 60)
     .map((line) => JSON.parse(line) as unknown)
 
-/** Operations one after another, each as `F ARGUMENT` or `F ARGUMENT => RESULT`, by two clients in turn. */
+/** Builds a sequential history in which two clients alternate. Each operation is `F ARGUMENT` or `F ARGUMENT => RESULT`. */
 const sequence = (...operations: readonly string[]): readonly unknown[] => [
   ...lines(
     ...operations.flatMap((operation, place) => {
@@ -27,7 +27,7 @@ const sequence = (...operations: readonly string[]): readonly unknown[] => [
   ),
 ]
 
-/** For the checkers and models that no finding uses. */
+/** Hand-written histories for the checkers and models that no finding covers. */
 const written = {
   commands: sequence(
     'command {"send":["GET","a"],"expect":{"a":[1]}} => {"send":["GET","a"],"expect":{"a":[1]},"answer":{"a":[2]}}',

@@ -1,4 +1,4 @@
-/** For tests of schedules: plays one with faults that say what happens to them, on virtual time. */
+/** For tests of schedules: runs a schedule with fake faults on virtual time, and records what happens. */
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
 import { seconds, sleep } from '../clock.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
@@ -9,7 +9,7 @@ import { Triggers } from '../schedule/triggers.ts'
 import { type Behaviour, TestRecorder, testCluster, testFault } from './faults.ts'
 
 const plan = { targets: ['n1'] }
-/** An episode of 2 s on n1, unless changed. */
+/** Builds an episode that by default lasts 2 s and targets n1. */
 export const episode = (fault: string, changes: Partial<PlannedEpisode> = {}): PlannedEpisode => ({
   for: 2,
   fault,
@@ -20,9 +20,9 @@ export const episode = (fault: string, changes: Partial<PlannedEpisode> = {}): P
 export interface Play {
   readonly faults?: Readonly<Record<string, Behaviour>>
   readonly lenientFaults?: boolean
-  /** s after which the main phase ends. */
+  /** The length of the main phase, in seconds. */
   readonly limitS?: number
-  /** Happens beside the schedule. */
+  /** Runs concurrently with the schedule. */
   readonly beside?: (stage: {
     clock: Scheduler
     recorder: TestRecorder
@@ -30,7 +30,7 @@ export interface Play {
   }) => Promise<void>
 }
 
-/** What became of a schedule, line by line. */
+/** Runs the schedule. Returns its fault events as lines, its warnings, its error message and the executed episodes. */
 export const play = async (content: Schedule | readonly PlannedEpisode[], options: Play = {}) => {
   const schedule: Schedule = 'episodes' in content ? content : { episodes: [...content] }
   const clock = new Scheduler()

@@ -1,4 +1,4 @@
-/** For tests of reference systems and of the minimizer: the runs that a hunt draws, with the real plug-ins. */
+/** For tests of reference systems and the minimizer: generates runs as a hunt does, and simulates them with real plug-ins. */
 import type { RunRecord } from '../../results/run.ts'
 import { type Catalog, loadCatalog } from '../catalog.ts'
 import { drawRun as drawFromHunt, type Hunt } from '../hunt/draw.ts'
@@ -9,7 +9,7 @@ import { runInMemory } from '../run/simulate.ts'
 
 const builtIn = await loadCatalog()
 
-/** Simulated hunts of one system, in runs of so many simulated seconds. */
+/** Returns a factory for simulated hunts of one system, with runs of `timeLimitS` simulated seconds. */
 export const targetsOf =
   (system: string, timeLimitS: number) =>
   (options: OptionTexts, focus: Partial<Hunt> = {}): Hunt => ({
@@ -20,7 +20,7 @@ export const targetsOf =
     ...focus,
   })
 
-/** What a hunt draws from a seed. */
+/** Returns the run that a hunt generates for this seed. */
 export const drawRun = (hunt: Hunt, seed: number): RunRecord => drawFromHunt(hunt, seed, builtIn)
 
 /** Simulates a run in this process, so that a test can look at its history and use its own catalog. */
@@ -37,15 +37,15 @@ export const playRun = async (run: RunRecord, catalog: Catalog = builtIn) => {
     proofs,
     proof: proofs[0],
     activity,
-    /** The violation with this anomaly, or with any, as the minimizer needs it. */
+    /** Returns the violation of the given anomaly type (default: any), in the form that the minimizer takes. */
     findViolation: (type?: string) => findViolation({ ...simulated, activity, tookMs: 0 }, type),
   }
 }
 
-/** One run of a hunt. */
+/** Simulates the hunt's run for this seed. */
 export const playSeed = (hunt: Hunt, seed: number) => playRun(drawRun(hunt, seed))
 
-/** Why runs from seeds 1 to `seeds` are not valid, a line for each. */
+/** Runs seeds 1 to `seeds`, and returns one line of explanation for each run that is not valid. */
 export const complaints = async (hunt: Hunt, seeds: number): Promise<readonly string[]> => {
   const lines: string[] = []
   for (let seed = 1; seed <= seeds; seed++) {

@@ -1,4 +1,4 @@
-/** What `--client` means for a user's system. */
+/** Resolves `--client` to a protocol and its clients for a user's system. */
 import { type Catalog, find } from '../catalog.ts'
 import { UsageError } from '../errors.ts'
 import type { ClientContext } from '../plugin/client.ts'
@@ -10,7 +10,7 @@ import { NO_CLIENT, noClient } from './no-client.ts'
 export interface ClientChoice {
   /** `NAME` or `NAME:ARGUMENT`. */
   readonly client: string
-  /** Whether nodes answer the optional question of `http` and `stdio` for the leader. */
+  /** Whether the nodes implement the optional leader query of `http` and `stdio`. */
   readonly askLeader?: boolean
   /** The system's name in results. */
   readonly name?: string
@@ -21,7 +21,7 @@ export interface ChosenClient {
   readonly client: string
   /** The text after the colon in `--client NAME:ARGUMENT`. */
   readonly argument: string
-  /** The parts of a system that the client decides. @param targetOf says how to reach a node */
+  /** Returns the fields of a `System` that depend on the client. @param targetOf says how to reach a node */
   describeSystem(
     targetOf: (context: ClientContext) => Target,
   ): Pick<System, 'options' | 'clients' | 'claims' | 'primaries'>

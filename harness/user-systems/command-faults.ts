@@ -1,4 +1,4 @@
-/** Faults that consist of a user's shell commands: one injects, one heals, and one succeeds while the fault is in effect. */
+/** Faults defined by three shell commands: one injects, one heals, and one exits with 0 while the fault is active. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
@@ -20,7 +20,7 @@ import {
   unknownTargets,
 } from '../schedule/targets.ts'
 
-/** Each has entries `FAULT=COMMAND`. `{node}`, `{host}` and `{port}` in a command stand for the target. */
+/** Lists of `FAULT=COMMAND`. In a command, `{node}`, `{host}` and `{port}` are replaced with the target's values. */
 export interface FaultCommands {
   readonly faultCommand?: readonly string[]
   readonly healCommand?: readonly string[]
@@ -28,11 +28,11 @@ export interface FaultCommands {
 }
 
 const COMMAND_MS = 30_000
-/** How long a fault may take to show or to go, and the pause between two looks; ms. */
+/** How long a fault may take to appear or clear, and the polling interval, in ms. */
 const EVIDENCE_MS = 10_000
 const LOOK_MS = 200
 
-/** A shell that cannot start a command, and ssh without a connection, say nothing about a fault. */
+/** An exit code is no evidence if the shell could not start the command, or if ssh could not connect (255). */
 const isAnswer = (exitCode: number | undefined): boolean =>
   exitCode !== undefined && exitCode !== 255 && !isNotStarted(exitCode)
 
@@ -64,7 +64,7 @@ const defineFault = (
   heal: string,
   evidence: string,
 ): Fault<{ targets: Targets }> => {
-  /** Only these are healed: a host gets no command without a reason. */
+  /** The nodes that still need healing. The heal command never runs for any other node. */
   const hit = new Set<string>()
   return {
     summary: inject,
@@ -103,7 +103,7 @@ const defineFault = (
         (code) => code !== 0 && isAnswer(code),
       )
       if (found.held) return found
-      // The end of the run heals them once more.
+      // Mark the nodes so that the heal at the end of the run retries them.
       for (const node of targets) hit.add(node)
       return { ...found, summary: `${found.summary} after "${fillIn(heal, cluster, targets[0]!)}"` }
     },
@@ -143,7 +143,7 @@ const runCommand = (template: string, cluster: Cluster, node: string) =>
       killTree(shell)
     }, COMMAND_MS)
     const [code] = await once(shell, 'exit').finally(() => clearTimeout(timer))
-    // On Windows a killed command ends with 1, which would read as its answer.
+    // On Windows a killed command exits with 1, which would be mistaken for a real result.
     const exitCode: number | undefined = isLate ? undefined : (code ?? undefined)
     const ending =
       exitCode === undefined ? 'did not end by itself' : `ended with exit code ${exitCode}`

@@ -1,7 +1,6 @@
 /**
- * Connects a ready-made client to the services of a compose file. A node is ready when its health check succeeds, if it has
- * one, and the client gets its first answer, if it takes clients. This needs data only and no files, so it also works in the
- * deterministic machine.
+ * Connects a built-in client to the services of a compose file. A node is ready once its health check passes (if it has one)
+ * and it answers the client (if it serves clients). This module reads no files, so it also works in the deterministic VM.
  */
 import type { Catalog } from '../catalog.ts'
 import { monotonicMs } from '../clock.ts'
@@ -26,7 +25,7 @@ interface TestedService {
 
 interface AskedClients extends ClientChoice {
   readonly services: readonly TestedService[]
-  /** Whether some service takes both clients and faults. Only its nodes can be asked for, and hit as, the leader. */
+  /** Whether any service gets both clients and faults. Only then can schism find the leader and target it. */
   readonly canLead: boolean
 }
 
@@ -55,13 +54,13 @@ export default function describeClients(asked: AskedClients, catalog: Catalog): 
 export const findService = (services: readonly string[], member: string): string =>
   services.includes(member) ? member : member.replace(/-\d+$/, '')
 
-/** A server that refuses its clients for longer will not create their user any more. */
+/** A starting server may reject logins until it has created the user. After this long, the rejection is final. */
 const REFUSED_MS = 3000
 
 class ServiceAccess {
-  /** Node → what its container reveals about logging in, beyond the file. */
+  /** Node → login details read from its container, in addition to those in the compose file. */
   private readonly learned = new Map<string, Pick<Target, 'environment' | 'command'>>()
-  /** Node → since when it refuses clients. */
+  /** Node → when it started rejecting logins. */
   private readonly refusedSince = new Map<string, number>()
 
   constructor(
@@ -115,7 +114,7 @@ class ServiceAccess {
     )
   }
 
-  /** Whether a server has refused its clients for so long that it is final. */
+  /** Whether a server has been rejecting logins for longer than `REFUSED_MS`. */
   private isLocked(node: string, reason: string): boolean {
     if (this.chosen.protocol.refusal?.test(reason) !== true) {
       this.refusedSince.delete(node)
@@ -126,7 +125,7 @@ class ServiceAccess {
     return monotonicMs() - since > REFUSED_MS
   }
 
-  /** Finds out once how clients log in to a node: that may be in files of the container. */
+  /** Reads and caches a node's credentials, which may be in files inside the container. */
   private async learn(context: ClientContext): Promise<void> {
     const { name } = context.node
     if (this.learned.has(name)) return

@@ -1,5 +1,5 @@
 /**
- * Turns services of a compose file into a system: their containers are its nodes, and a ready-made client connects to
+ * Turns the services of a compose file into a system. Their containers are the nodes, and a built-in client connects to
  * them.
  */
 
@@ -32,15 +32,15 @@ import { NO_PORT, noClient } from './no-client.ts'
 export interface ComposeSystem extends ClientChoice, Consent {
   /** The compose files; later ones win. */
   readonly compose: readonly string[]
-  /** Files of variables that replace the `.env` beside the first compose file. */
+  /** Env files to read instead of the `.env` beside the first compose file. */
   readonly envFiles?: readonly string[]
-  /** Globs of the services that take faults. */
+  /** Globs of the services that faults target. */
   readonly services: readonly string[]
-  /** Globs of the services that clients connect to; absent: those that take faults. */
+  /** Globs of the services that clients connect to. Defaults to `services`. */
   readonly clientServices?: readonly string[]
-  /** Globs of further services to start, on which no tested one depends. */
+  /** Globs of extra services to start, although no tested service depends on them. */
   readonly helpers?: readonly string[]
-  /** The port that clients use, if the compose file leaves that open. */
+  /** The port that clients use. By default, it is inferred from the compose file. */
   readonly port?: number
 }
 
@@ -89,8 +89,8 @@ export const composeSystem = (asked: ComposeSystem, catalog: Catalog, shell = pr
 }
 
 /**
- * `--service worker,redis --client http` means that only the workers take clients. Such a service shows itself by its
- * ports: all are those of other protocols.
+ * Keeps clients away from services that speak another protocol. With `--service worker,redis --client http`, only the
+ * workers get clients. A service is skipped if all its ports are default ports of other protocols.
  */
 const withoutOtherProtocols = (
   selection: Selection,
@@ -187,7 +187,7 @@ class Composed {
   }
 }
 
-/** The port that clients use: that of the command, the protocol's usual one, or the only one. */
+/** Infers the client port: the port in the service's command, else the protocol's default, else the only declared port. */
 const portOf = (file: ComposeFile, service: string, protocol: Protocol): number => {
   const ports = portsOf(file, service)
   if (protocol === noClient) return ports[0] ?? NO_PORT

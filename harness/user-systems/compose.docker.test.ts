@@ -1,4 +1,4 @@
-/** What a compose file says, as real containers have it: order, names, volumes, files, environment, and helpers apart. */
+/** Tests that real containers follow the compose file: start order, names, volumes, files, environment and helpers. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -93,24 +93,24 @@ describe('services of a compose file in containers', () => {
     expect(await leftOf(runId)).toEqual([])
   })
 
-  test('are the nodes, started when those that they wait for have come so far', async () => {
+  test('become nodes that start after their dependencies', async () => {
     expect(cluster.nodes.map(({ name }) => name)).toEqual(['node-1', 'node-2'])
     await expect.poll(() => inNode('node-2', 'cat /var/lib/own/seen')).toBe('made')
   })
 
-  test('start as image and file say', async () => {
+  test('start with the configured build, command, working folder and environment', async () => {
     expect(await inNode('node-1', 'cat /greeting /var/lib/own/arguments')).toBe(
       'hello\n--own argument',
     )
     expect(await inNode('node-1', 'pwd; echo $SIZE')).toBe('/srv\n3')
   })
 
-  test('find each other and their helpers by the names of the file', async () => {
+  test('resolve each other and their helpers by their compose names', async () => {
     const found = await inNode('node-1', 'getent hosts seed the-seed node-2 node | wc -l')
     expect(Number(found)).toBeGreaterThanOrEqual(4)
   })
 
-  test('have what is mounted, and change nothing of it outside', async () => {
+  test('see their mounts, and cannot change the files on the host', async () => {
     expect(
       await inNode('node-1', 'cat /etc/own/own.conf /read-only.txt /run/secrets/password'),
     ).toBe('minetheirssecret')
@@ -122,7 +122,7 @@ describe('services of a compose file in containers', () => {
     expect(await inNode('node-2', 'cat /shared/by-node')).toBe('two')
   })
 
-  test('keep their own data through a kill, which no helper feels, and lose it when it is wiped', async () => {
+  test('keep their data through a kill, which spares helpers, and lose it in a wipe', async () => {
     const { kill, start, wipe, isWiped } = cluster.processes!
     await kill(['node-1', 'node-2'])
     await start(['node-1', 'node-2'])
@@ -136,7 +136,7 @@ describe('services of a compose file in containers', () => {
     await start(['node-2'])
   })
 
-  test('leave logs, helpers too', async () => {
+  test('save their logs, including those of helpers', async () => {
     const logs = join(folder, 'logs')
     await cluster.saveLogs(logs)
     expect(readdirSync(logs).toSorted()).toEqual([

@@ -25,7 +25,7 @@ const listLoaded = (code: string): readonly string[] => {
   return [...drivers, 'dockerode'].filter((name) => files.includes(`/node_modules/${name}/`))
 }
 
-/** The drivers that a built file imports, directly or through others. A process for each plug-in would take long. */
+/** The drivers that a built file imports transitively. Scans the source, because a process per plug-in would be slow. */
 const listImported = (first: string): readonly string[] => {
   const [files, packages] = [new Set([first]), new Set<string>()]
   for (const file of files)

@@ -1,6 +1,6 @@
 /**
- * docs/your-system.md as a newcomer follows it: every file that it shows is written, every command run, in a folder of its own,
- * with nothing but schism's package installed there; each ends as the page says.
+ * Follows docs/your-system.md as a newcomer would, in a fresh folder with only the schism package installed. Writes every
+ * file and runs every command that the guide shows, and checks that each command ends as documented.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,7 +14,7 @@ const root = join(import.meta.dirname, '..', '..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-guide-'))
 const sections = readGuide('your-system.md')
 
-/** What npm said while it installed the package, packed as it would be published. */
+/** npm's output from installing the packed package. */
 let installed = ''
 
 beforeAll(async () => {
@@ -35,7 +35,7 @@ beforeAll(async () => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-describe('the guide for a system of one’s own', () => {
+describe('the guide to testing your own system', () => {
   test('begins with a package that needs no scripts to install, and has no source maps without their sources', () => {
     expect(installed).toContain('added')
     expect(installed).not.toMatch(/warn(?! install-scripts)/i)
@@ -47,7 +47,7 @@ describe('the guide for a system of one’s own', () => {
     expect(maps).toEqual([])
   })
 
-  test('has all the ways', () => {
+  test('has four sections with the expected numbers of steps', () => {
     expect(sections.map(({ steps }) => steps.length)).toEqual([4, 3, 4, 2])
   })
 
@@ -60,10 +60,10 @@ describe('the guide for a system of one’s own', () => {
     },
   )
 
-  test('its replicas replicate: in the quiet run each answers in the end with what only the primary takes', () => {
+  test('sets up replication: only the primary accepts adds, and every node’s final read has them all', () => {
     const isReplicated = ({ folder: run }: { folder: string }) =>
       JSON.parse(readFileSync(join(run, files.run), 'utf8')).nodes === 3
-    // The first of them: they stand there from the last one on.
+    // Runs are listed newest first, so this finds the earliest.
     const run = listRuns(join(folder, 'results', 'runs')).findLast(isReplicated)
     const events = readFileSync(join(run!.folder, files.history), 'utf8').trim().split('\n')
     const done = events
@@ -77,13 +77,13 @@ describe('the guide for a system of one’s own', () => {
     }
   })
 
-  test('the command that repeats a run sets the variables that its compose file took', async () => {
+  test('the command that repeats a run sets the variables that its compose file used', async () => {
     const isLogged = ({ folder: run }: { folder: string }) =>
       'APPENDONLY' in (JSON.parse(readFileSync(join(run, files.run), 'utf8')).variables ?? {})
     const [run] = listRuns(join(folder, 'results', 'runs')).filter(isLogged)
     const { command } = JSON.parse(readFileSync(join(run!.folder, files.run), 'utf8'))
     expect(command).toMatch(/^APPENDONLY=yes npx schism test /)
-    // Without the variable, the kill would lose what was acknowledged.
+    // Without the variable, the kill would lose acknowledged writes.
     const { PATH, HOME } = process.env
     const again = await execa('bash', ['-c', command], {
       cwd: folder,

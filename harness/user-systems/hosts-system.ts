@@ -1,6 +1,6 @@
 /**
- * Turns servers that already run into a system: `schism test --hosts a:5432,b:5432 --client postgres`. schism only connects
- * clients to them. Each run keeps its data under a name of its own, because the servers hold other data, also of earlier runs.
+ * Turns running servers into a system: `schism test --hosts a:5432,b:5432 --client postgres`. schism only connects clients
+ * to them. Each run uses its own namespace, because the servers hold other data, including that of earlier runs.
  */
 import { createHash } from 'node:crypto'
 import type { Catalog } from '../catalog.ts'
@@ -21,11 +21,11 @@ export interface HostsSystem extends ClientChoice, FaultCommands {
   readonly hosts: readonly string[]
 }
 
-/** How long servers that should already run may take to answer, and the pause between two questions; ms. */
+/** The timeout of the first readiness check, and the polling interval, in ms. */
 const FIRST_ANSWER_MS = 10_000
 const ASK_MS = 200
 
-/** The catalog has only the faults for which the user has given commands. @throws UsageError */
+/** The returned catalog contains only the faults that the user defined with commands. @throws UsageError */
 export const hostsSystem = (given: HostsSystem, catalog: Catalog) => {
   const { protocol, argument, describeSystem } = chooseClient(given, catalog)
   const nodes = parseHosts(given.hosts, protocol.port)
@@ -45,7 +45,8 @@ export const hostsSystem = (given: HostsSystem, catalog: Catalog) => {
     members: () => nodes.map(({ name, role, serves }) => ({ name, role, serves })),
     ready: async (cluster, signal) => {
       let reason: unknown
-      // One after the other, because they may create the same tables; all of them, because a replica waits for its primary.
+      // Check nodes sequentially, because the checks may create the same tables. Continue after a failure, because a replica
+      // may be waiting for its primary's tables.
       for (const node of nodes)
         await protocol
           .ready(targetOf({ cluster, node, options: {} }), signal)
@@ -115,14 +116,14 @@ const connect = (
   return cluster
 }
 
-/** Names and hosts go into shell commands, so they have no special characters. */
+/** Names and hosts are inserted into shell commands, so special characters are rejected. */
 const HOST = /^(?:(\w[\w.-]*)=)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::(\d+))?$/i
 
 const parseHosts = (
   hosts: readonly string[],
   usualPort: number | undefined,
 ): readonly ClusterNode[] => {
-  // The message does not repeat them: a comma in a password would have split it.
+  // Do not quote the hosts: a password with a comma would be split across entries, and part of it could leak.
   if (hosts.some((text) => text.includes('@')))
     throw new UsageError(
       '--hosts: found a login, expected HOST:PORT or NAME=HOST:PORT; give user and password in variables such as PGPASSWORD',

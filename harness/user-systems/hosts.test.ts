@@ -12,7 +12,7 @@ import { commandIn } from '../testing/command.ts'
 const cwd = mkdtempSync(join(tmpdir(), 'schism-hosts-'))
 const registers = new Map<string | undefined, string>()
 
-/** The servers share their registers, and b leads. A server has forgotten everything while there is a file of its name. */
+/** The servers share their registers, and b is the leader. A server reads null while a file with its name exists. */
 const hosts = await Promise.all(
   ['a', 'b', 'c'].map(async (name) => {
     const server = createServer(async (request, response) => {
@@ -43,7 +43,7 @@ test('a second run does not see the data of the first', async () => {
   expect([await run(), await run()]).toEqual(Array(2).fill(expect.stringMatching(/^0 VALID/)))
 })
 
-test('a fault hits the leader, has evidence, and is healed there alone', async () => {
+test('a command fault hits the leader, records evidence, and is healed only on that node', async () => {
   const output = await run(...commands, '--evidence-command=forget=ls {node}', '--ask-leader')
   expect(output).toMatch(/^1 VIOLATION.*"ls b" ended with exit code 0: b/)
   expect(readFileSync(join(cwd, 'healed'), 'utf8')).toBe('b\n')

@@ -14,7 +14,7 @@ test.each([
     ['sh', '-c', `echo "it's`],
     ['sh', '-c', 'echo', `"it's`],
   ],
-])('the words of %j', (argv, words) => {
+])('wordsIn splits %j', (argv, words) => {
   expect(wordsIn(argv, { PASSWORD: 'secret' })).toEqual(words)
 })
 
@@ -24,6 +24,6 @@ test.each([
   [['postgres', '-p', '5433'], 5433],
   [['mysqld', '--port=3307'], 3307],
   [['server', '--portable', '1', '--peer-port', '2'], undefined],
-])('the port of %j', (argv, port) => {
+])('portIn parses %j', (argv, port) => {
   expect(portIn(argv)).toBe(port)
 })

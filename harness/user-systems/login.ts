@@ -1,4 +1,4 @@
-/** Reads from a container's command and variables how clients log in. */
+/** Extracts login details from a container's command and environment. */
 
 import { split } from 'shlex'
 import { ownValue } from '../../checkers/core/maps.ts'
@@ -7,7 +7,7 @@ import type { Target } from '../plugin/protocol.ts'
 
 type Values = Readonly<Record<string, string>>
 
-/** The words of a command. A word that is a shell script is split, with its variables filled in. */
+/** Flattens a command. An argument that contains whitespace is split like a shell script, and its variables are expanded. */
 export const wordsIn = (argv: readonly string[], environment: Values): readonly string[] =>
   argv.flatMap((word) => {
     if (!/\s/.test(word)) return [word]
@@ -15,7 +15,7 @@ export const wordsIn = (argv: readonly string[], environment: Values): readonly 
       const value = (name: string): string | undefined => ownValue(environment, name)
       return split(word).map((one) => interpolate(one, { value, unset: () => {} }))
     } catch {
-      // The script uses more of the shell's syntax.
+      // The script uses shell syntax that we cannot parse.
       return word.split(/\s+/)
     }
   })

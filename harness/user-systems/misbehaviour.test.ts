@@ -23,7 +23,7 @@ const runProgram = (mode: string, nodes = '1') =>
 const readVerdict = (): VerdictRecord =>
   JSON.parse(readFileSync(join(latest, 'verdict.json'), 'utf8'))
 
-/** On a starved host a silent system rightly gets no verdict. */
+/** On an overloaded host, `unknown` is the correct verdict for a system that does not respond. */
 const expectNoProgress = (exitCode: number): void => {
   const { anomalies, reasons } = readVerdict()
   if (exitCode === 2) expect(reasons.map(({ code }) => code)).toContain('starved-host')
@@ -73,7 +73,7 @@ test('the report of a crash names the node and the exception', async () => {
     /^VIOLATION \S+ crashed: n0 ended with exit code 1 at .* TypeError: the log has a hole/,
   )
   expect(stdout).not.toContain('answered none')
-  // A chosen level replaces the workload's checkers, not those of the run.
+  // `--consistency` replaces only the workload's checkers, so the crash is still reported.
   expect((await schism('check', latest, '--consistency', 'linearizable')).exitCode).toBe(1)
 })
 

@@ -1,4 +1,4 @@
-/** Systems and clients bring their drivers, so a run loads only the one that it names. */
+/** Loads only the system or client that a run names, because each one imports its database driver. */
 import type { UserSystem } from '../../results/user-system.ts'
 import { type Catalog, loadPlugIn, loadPlugIns } from '../catalog.ts'
 import { looksLikeFile } from '../judge/user-file.ts'

@@ -1,4 +1,4 @@
-/** The client of a compose file whose user brings their own drivers (`schism/cluster`). It only waits for a port. */
+/** A placeholder client for users who bring their own drivers (`schism/cluster`). It only waits for the port to open. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Protocol } from '../plugin/protocol.ts'
@@ -8,7 +8,7 @@ export const NO_CLIENT = 'none'
 /** The port of a service that declares none, such as a worker. */
 export const NO_PORT = 0
 
-/** A connection to a node that is cut off hangs, and the kernel tries again ever more rarely; ms. */
+/** In ms. Without a timeout, connecting to a partitioned node hangs while the kernel backs off exponentially. */
 const CONNECT_MS = 1000
 
 export const noClient: Protocol = {

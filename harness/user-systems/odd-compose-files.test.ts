@@ -110,17 +110,17 @@ test.each([
   ['scale: 1000000000', 'c0.yml:4:5: services.a.scale: Too big: expected number to be <=99'],
   [`command: "$$'a\\\\'"`, 'c0.yml:4:5: services.a.command: expected'],
   ['volumes: [./more.env/x:/x]', 'c0.yml:4:5: services.a.volumes: expected a file or folder'],
-])('an odd service is refused with its place: %#', (line, message) => {
+])('a malformed service is rejected with its position: %#', (line, message) => {
   expect(describeProject(service(line)).slice(0, message.length)).toBe(message)
 })
 
-test('a file that includes itself behind another file is refused', () => {
+test('a file that includes itself as the second path of an include is rejected', () => {
   write('empty.yml', '{}')
   const text = `include: [{path: [empty.yml, c0.yml]}]\n${service('')}`
   expect(describeProject(text)).toBe('c0.yml:1:1: include: c0.yml includes itself')
 })
 
-test('services that all depend on each other in one direction are accepted at once', () => {
+test('a dense acyclic dependency graph is accepted without exponential search', () => {
   const names = ['a', ...Array.from({ length: 40 }, (_, number) => `s${number}`)]
   const services = names.map((name, at) => [name, { image: 'a', depends_on: names.slice(at + 1) }])
   expect(describeProject(JSON.stringify({ services: Object.fromEntries(services) }))).toMatch(/^\[/)

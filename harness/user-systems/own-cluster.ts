@@ -1,4 +1,4 @@
-/** What systems share that run neither in containers nor in the simulation: programs, and hosts that already run. */
+/** Shared code for the backends that use neither containers nor the simulator: `--program` and `--hosts`. */
 import type { RunRecord } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Environment } from '../cluster/cluster.ts'
@@ -7,7 +7,7 @@ import type { System } from '../plugin/system.ts'
 
 export interface OwnCluster {
   readonly name: 'programs' | 'hosts'
-  /** What a hunt may use unless the user names the faults. */
+  /** The abilities that a hunt may use if the user names no faults. */
   readonly usualAbilities: readonly Ability[]
   readonly abilities: readonly Ability[]
   /** @throws EnvironmentError if this host cannot inject one of these faults */

@@ -31,9 +31,9 @@ class PlacedPart {
   readonly system: System
   readonly version: string
   readonly options: OptionValues
-  /** As the part knows them. */
+  /** The members with their original roles, as the part sees them. */
   private readonly own: readonly Member[]
-  /** As the whole system knows them. */
+  /** The members with their roles in the combined system. */
   readonly members: readonly Member[]
 
   constructor(
@@ -61,7 +61,7 @@ class PlacedPart {
     return this.own.some((member) => member.name === name)
   }
 
-  /** A node of this part, as the part knows it. */
+  /** Restores the node's original role and sets the part's version. */
   restore<N extends Member>(node: N): N {
     return { ...node, ...this.own.find(({ name }) => name === node.name), version: this.version }
   }
@@ -76,10 +76,10 @@ class PlacedPart {
 }
 
 /**
- * Adds other systems to yours, such as a database to your workers. Their nodes take faults like your own, but no clients.
+ * Adds other systems to yours, such as a database to your workers. Faults target their nodes too; clients do not.
  *
- * The nodes of a part keep their names (`r1`, `s1`). Its servers get the part's name as their role, and other nodes that
- * name with their own role: `redis` and `redis-sentinel`. Your `spec` finds them in `peers`, and your `ready` is asked once all
+ * The nodes of a part keep their names (`r1`, `s1`). Its servers get the part's name as their role; other roles get that
+ * name as a prefix: `redis` and `redis-sentinel`. Your `spec` finds them in `peers`, and your `ready` is called once all
  * parts are ready. Unless your system has `primaries`, the target `leader` means the leader of the first part.
  * @throws UsageError if two nodes have the same name, or a part has no such size, version or option
  * @example
@@ -174,12 +174,12 @@ export interface ClientSettings {
   readonly environment?: Readonly<Record<string, string>>
 }
 
-/** The members of a system that a protocol's clients decide. */
+/** The fields of a `System` that a protocol's clients provide. */
 export type ProtocolClients = Pick<System, 'options' | 'clients' | 'claims' | 'ready'>
 
 /**
- * Makes a protocol's clients those of your system. The system is ready when all nodes that serve clients answer.
- * `schism/systems` has this ready for each protocol that comes with schism.
+ * Gives your system the clients of a protocol. The system is ready when all nodes that serve clients answer.
+ * `schism/systems` exports a wrapper for each built-in protocol.
  * @throws UsageError without a port, or for a data type for which the protocol has no client
  * @example
  * ```ts

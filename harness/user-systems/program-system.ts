@@ -29,11 +29,11 @@ import { type OwnCluster, withoutContainers } from './own-cluster.ts'
 export interface ProgramSystem {
   /** A file, or a command with its arguments. */
   readonly program: string
-  /** The one that the program implements, by Maelstrom's name. */
+  /** The Maelstrom workload that the program implements. */
   readonly workload: string
   /** Separated by commas; default `n0`, `n1` and so on. */
   readonly nodeNames?: string
-  /** Its name in results; default that of the file. */
+  /** The system's name in results. Defaults to the file's name. */
   readonly name?: string
 }
 
@@ -42,7 +42,7 @@ const USUAL_NODES = 5
 /** Three times as long as Maelstrom waits after the last fault. */
 const RECOVERY_MS = 30_000
 
-/** The catalog has only the workload and the faults that work with it. @throws UsageError */
+/** The returned catalog contains only this workload and the faults that work on programs. @throws UsageError */
 export const programSystem = (given: ProgramSystem, catalog: Catalog) => {
   const workload = find('workload', catalog.programWorkloads, given.workload)
   const argv = findCommand(given.program)
@@ -120,7 +120,7 @@ const refusePauses = (names: readonly string[], { faults }: Catalog, topology: T
   }
 }
 
-/** A name becomes a file among the logs, an address in messages, and a target of faults. @throws UsageError */
+/** Validates node names, which are used as log file names, message addresses and fault targets. @throws UsageError */
 const parseNodeNames = (text: string): readonly string[] => {
   const names = text.split(',')
   const wrong = (why: string) => new UsageError(`node names ${JSON.stringify(text)}: ${why}`)
@@ -136,7 +136,7 @@ const parseNodeNames = (text: string): readonly string[] => {
   return names
 }
 
-/** For scripts that cannot start by themselves. */
+/** Picks an interpreter by file extension, for scripts that cannot be executed directly. */
 const findInterpreter = (file: string): string | undefined => {
   const ending = extname(file)
   if (['.js', '.mjs', '.cjs'].includes(ending)) return process.execPath
@@ -144,7 +144,7 @@ const findInterpreter = (file: string): string | undefined => {
   return { '.rb': 'ruby', '.sh': 'bash' }[ending]
 }
 
-/** The interpreter that the first line of a script names, looked for in the PATH, and its arguments. */
+/** Looks up a shebang's interpreter in the PATH, and returns it with its arguments. */
 const findNamedInterpreter = (words: readonly string[]): readonly string[] | undefined => {
   const [named = '', ...flags] = words
   if (basename(named) === 'env') return findNamedInterpreter(flags.filter((flag) => flag !== '-S'))
@@ -169,7 +169,7 @@ const findCommand = (program: string): readonly string[] => {
   const interpreter = findInterpreter(file)
   if (interpreter !== undefined && (!canStart || !readFileSync(file, 'utf8').startsWith('#!')))
     return [interpreter, ...argv]
-  // The first line of a script often names the place that the interpreter has on its author's machine.
+  // A shebang often has an interpreter path that exists only on the author's machine.
   const firstLine = readInterpreter(file)
   const named = canStart && isFile(firstLine[0] ?? '') ? undefined : findNamedInterpreter(firstLine)
   if (named !== undefined) return [...named, ...argv]

@@ -12,7 +12,7 @@ const bin = join(import.meta.dirname, '../../bin/schism.mjs')
 const cwd = mkdtempSync(join(tmpdir(), 'schism-programs-'))
 const schism = commandIn({ cwd })
 
-/** A node that keeps its state to itself: correct alone, and wrong beside another one. */
+/** Writes a node that never replicates: correct as a single node, incorrect in a cluster of two. */
 const writeNode = (mistake = ''): string => {
   const source = `
     let [ids, sum, requests] = [0, 0, 0]
@@ -139,7 +139,7 @@ test.each([
     '',
     /^0 .*n0 answered request 1 of c\d twice.*n0 ignored SIGTERM/,
   ],
-])('a program that %s', async (_, mistake, more, expected) => {
+])('schism diagnoses a program that %s', async (_, mistake, more, expected) => {
   expect(await run(writeNode(mistake), `-w echo --nodes 1${more}`)).toMatch(expected)
 })
 
@@ -174,7 +174,7 @@ test('messages before the final reads count, and a service does not answer an un
   expect(messagesPerOp).toBeCloseTo(100 / operations, 2)
 })
 
-test('a script whose interpreter is missing names it', async () => {
+test('the error for a script names its missing interpreter', async () => {
   writeFileSync(join(cwd, 'script'), '#!/nowhere/cobol\n', { mode: 0o755 })
   expect(await run('./script', '-w echo --nodes 1')).toMatch(/^253 .*interpreter \/nowhere\/cobol/)
 })
@@ -226,7 +226,7 @@ test('no node outlives a schism that is killed', async () => {
   await expect.poll(readCommand).toBe('')
 })
 
-describe('the example in', () => {
+describe('the example program in', () => {
   const tools = { python: 'python3 --version', go: 'go version', rust: 'rustc --version' }
   const installed = Object.entries(tools).filter(
     ([, probe]) => !execaSync(probe, { shell: true, reject: false }).failed,

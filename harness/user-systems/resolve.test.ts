@@ -1,4 +1,4 @@
-/** Systems that somebody brings along: what is found, under which name, and one line for everything that is wrong. */
+/** Tests how user-supplied systems are resolved and named, and that each mistake causes a one-line error. */
 
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -70,12 +70,12 @@ describe('an application in a compose file', () => {
   const servingIn = async (system: ComposeSystem) =>
     (await plan(system, {})).members.filter(({ serves }) => serves).map(({ name }) => name)
 
-  test('has clients only at the client services, also when its run is repeated', async () => {
+  test('connects clients only to the client services, and its repeat command keeps them', async () => {
     expect(await servingIn(workers)).toEqual(['api'])
     expect((await plan(workers, {})).command).toContain('--service worker --client-service api')
   })
 
-  test('has no clients at a service of another protocol', async () => {
+  test('connects no clients to a service that speaks another protocol', async () => {
     const both = { compose, services: ['api', 'queue'], client: 'http' }
     expect(await servingIn(both)).toEqual(['api'])
     expect(await servingIn({ ...both, client: 'stdio:x' })).toEqual(['api', 'queue'])
@@ -89,7 +89,7 @@ describe('an application in a compose file', () => {
     expect(JSON.stringify(plans)).not.toContain('migrate')
   })
 
-  test('refuses to kill a service that takes no faults, and says what to write', async () => {
+  test('refuses to kill a helper, and suggests adding it to --service', async () => {
     const kill = (targets: unknown) =>
       plan(workers, {
         planFile: join(
@@ -106,7 +106,7 @@ describe('an application in a compose file', () => {
 })
 
 describe('services of a compose file', () => {
-  test('are a system with its helpers, under a name that is nobody’s', async () => {
+  test('form a system with helpers, renamed to avoid a built-in system’s name', async () => {
     const { spec, system, remarks } = await resolved(nodes)
     expect(spec.system).toBe('own-etcd')
     expect(system.members(2).map((member) => member.name)).toEqual(['node1', 'node2'])
@@ -116,7 +116,7 @@ describe('services of a compose file', () => {
     expect(remarks).toEqual([expect.stringMatching(/not started, .*: node3, none$/)])
   })
 
-  test('are planned like any other, and the command repeats them', async () => {
+  test('are planned like any other system, and appear in the repeat command', async () => {
     const { spec, catalog } = await resolved({ ...nodes, name: 'mine', port: 9000 })
     const request = { ...spec, faults: ['kill'], seed: 1, options: {} }
     const run = planRun(request, catalog)
@@ -145,7 +145,7 @@ describe('services of a compose file', () => {
     expect(own.command).toMatch(/^env UID=5 npx schism test /)
   })
 
-  test('promise what is said of them, else linearizable; nothing that is no level', async () => {
+  test('promise linearizability unless --promise names another known model', async () => {
     const compose = [file('db.yml', 'services: {db: {image: db, ports: ["5432"]}}')]
     const database: ComposeSystem = { compose, services: ['db'], client: 'postgres' }
     const claimed = async (given: UserSystem, asked: { promise?: string } = {}) => {
@@ -183,7 +183,7 @@ describe('services of a compose file', () => {
     ])
   })
 
-  test('give their client all that stands behind its name', async () => {
+  test('pass everything after the first colon of --client to the client', async () => {
     const paths: (string | undefined)[] = []
     const server = createServer(({ url }, response) => {
       paths.push(url)
@@ -227,7 +227,7 @@ describe('services of a compose file', () => {
       { services: ['node3'] },
       /^three\.yml:5:3: services\.node3: several ports \(9000, 7000\): choose/,
     ],
-  ])('%s', async (_, change, message) => {
+  ])('are rejected for %s', async (_, change, message) => {
     expect(await refusal({ ...nodes, ...change })).toMatch(message)
   })
 
@@ -243,12 +243,12 @@ describe('services of a compose file', () => {
     )
   })
 
-  test('YAML that is none', async () => {
+  test('invalid YAML is rejected with its position', async () => {
     const compose = [file('bad.yml', 'services:\n  a: {image: x\n  b: 1\n')]
     expect(await refusal({ ...nodes, compose })).toMatch(/^bad\.yml:\d:\d+: /)
   })
 
-  test('the port that a client usually has is preferred', async () => {
+  test('several ports are accepted if one is the client’s default port', async () => {
     const compose = [file('redis.yml', 'services: {r: {image: r, ports: ["6379", "26379"]}}')]
     await expect(resolved({ compose, services: ['r'], client: 'redis' })).resolves.toBeDefined()
   })
@@ -258,7 +258,7 @@ const whole = `summary: '', image: { packages: [] }, version: '', sizes: {}, opt
   spec() {}, ready() {}, clients: {}, claims() {}`
 
 describe('a file', () => {
-  test('in TypeScript is a system under its name, with what it imports', async () => {
+  test('in TypeScript loads with its imports, and gives the system its name', async () => {
     file('helper.ts', 'export const text: string = "from a helper"')
     const given = file(
       'my-own.ts',
@@ -297,13 +297,13 @@ describe('a file', () => {
       'import "no-such-package"',
       /a-file\.ts:1:8: package "no-such-package" is not installed/,
     ],
-  ])('%s', async (_, text, message) => {
+  ])('%s is rejected', async (_, text, message) => {
     const name = text === undefined ? 'nothing.ts' : file('a-file.ts', text)
     expect(await refusal(`./${name}`)).toMatch(message)
   })
 })
 
-test('a name is looked for in the catalog', async () => {
+test('a plain name is looked up in the catalog', async () => {
   expect((await resolved('etcd')).spec).toEqual({ system: 'etcd' })
   expect(await refusal('etdc')).toMatch(/^unknown system "etdc"; did you mean "etcd"\?/)
 })

@@ -1,6 +1,5 @@
 /**
- * Finds the system that a user gives: by its name in the catalog, as a TypeScript file, as services of a compose
- * file, as a program, or as hosts.
+ * Resolves the system under test: a name in the catalog, a TypeScript file, compose services, a program, or a list of hosts.
  */
 import { basename, extname, isAbsolute, join, resolve } from 'node:path'
 import type { RunRecord, SystemSpec } from '../../results/run.ts'
@@ -28,16 +27,16 @@ import { programSystem } from './program-system.ts'
 import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
 
 export interface ResolvedSystem {
-  /** What a run records about it, so that another process finds it again. */
+  /** Stored with each run, so that another process can load the same system. */
   readonly spec: SystemSpec
   readonly system: System
-  /** Absent: it runs in containers, or in the simulation. */
+  /** Absent if the system runs in containers or in the simulator. */
   readonly cluster?: OwnCluster
-  /** How the deterministic machine loads it; absent if it has its own cluster. */
+  /** How the deterministic VM loads the system. Absent if `cluster` is set. */
   readonly source?: SystemSource
   /** The catalog that was given, with this system in it. */
   readonly catalog: Catalog
-  /** What differs from the compose file, one line each, to be shown before the run. */
+  /** Lines to show before the run, on how it differs from the compose file. */
   readonly remarks: readonly string[]
 }
 
@@ -57,12 +56,12 @@ export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
 
 interface Surroundings extends OwnFiles {
   readonly catalog: Catalog
-  /** Relative paths begin here. */
+  /** Relative paths are resolved against this folder. */
   readonly folder: string
   readonly variables?: SystemSpec['variables']
 }
 
-/** Finds a system. A text is a name in the catalog or the path of a file. @throws UsageError that names the place */
+/** Resolves a system. A string is a catalog name or a file path. @throws UsageError that says where the problem is */
 export const resolveSystem = async (
   asked: UserSystem,
   surroundings: Surroundings,
@@ -78,7 +77,7 @@ const findSystem = async (
   { catalog: known, folder, variables }: Surroundings,
 ): Promise<ResolvedSystem> => {
   const catalog = await withNamedPlugIn(known, asked)
-  // Messages show the path as the user gave it, if that still means the same.
+  // Keep the user's spelling of the path for messages, unless it would resolve to a different file.
   const at = (path: string): string =>
     isAbsolute(path) || folder === process.cwd() ? path : join(folder, path)
   const hidden = hideSystemSecrets(asked, catalog)
@@ -110,7 +109,7 @@ const findSystem = async (
 }
 
 const completeSystem = (system: System, file: string): System => ({
-  // As under Docker Compose. With IPv6, names resolve to addresses on which a server with `--bind 0.0.0.0` does not listen.
+  // IPv4 only, as in Docker Compose. With IPv6, names resolve to addresses that a server on 0.0.0.0 does not listen on.
   network: () => ({ ipv6: false, fixed: {} }),
   ...system,
   ...(kindOfDefinition(system) === 'simulation' && { spec: programSpec(file, findPackage) }),
@@ -131,14 +130,14 @@ const addToCatalog = (
   }
 }
 
-/** The first word for the system on the command line, such as `--program`. */
+/** The first command-line argument that selects the system, such as `--program`. */
 export const nameOption = ({ spec }: ResolvedSystem): string =>
   formatSystem(spec.userSystem ?? spec.system)[0]!
 
 /**
  * Chooses the backend of a run.
- * @param asked what the user wants, if anything
- * @param prefersSimulation is asked only about a system that can be simulated
+ * @param asked the value of `--cluster`, if given
+ * @param prefersSimulation called only if the system can be simulated
  * @throws UsageError if the system cannot run there
  */
 export const chooseCluster = async (
@@ -165,14 +164,14 @@ export const chooseCluster = async (
 }
 
 export interface EnvironmentOptions {
-  /** Starts containers; absent: new ones for this run. */
+  /** Provides the containers. By default, new ones are started for this run. */
   readonly containers?: Pick<ClusterKind, 'up'> | undefined
   readonly machine?: MachineOptions
 }
 
 /**
- * Where a run takes place. Loads only the code of that backend.
- * @throws UsageError if the system cannot run there; EnvironmentError without an engine or QEMU
+ * Creates the environment of a run. Loads only the code of the chosen backend.
+ * @throws UsageError if the system cannot run there; EnvironmentError if Docker or QEMU is unavailable
  */
 export const createEnvironment = async (
   found: ResolvedSystem,

@@ -5,7 +5,7 @@ import { hideSecrets, referToSecret, revealSecrets } from '../secret-references.
 
 const commandLists = ['faultCommand', 'healCommand', 'evidenceCommand'] as const
 
-/** Changes the texts that can hold a secret: commands, and the argument of the client. */
+/** Applies `change` to each string that may hold a secret: commands and the client's argument. */
 const mapSecretTexts = (
   system: UserSystem,
   change: (text: string, client?: string) => string,
@@ -21,7 +21,7 @@ const mapSecretTexts = (
   return { ...system, client, ...Object.fromEntries(commands) }
 }
 
-/** The system as runs store it. */
+/** Replaces secrets with references, so that the system can be stored with a run. */
 export const hideSystemSecrets = (system: UserSystem, { protocols }: Catalog): UserSystem =>
   mapSecretTexts(system, (text, client = '') =>
     protocols.get(client)?.argument?.isSecret ? referToSecret(text) : hideSecrets(text),

@@ -1,4 +1,4 @@
-/** The starting points for a system of one's own: folders of `examples/`, which the tests run too. */
+/** Starter templates for `schism init`. They are folders in `examples/`, which the tests also run. */
 import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../errors.ts'
@@ -53,14 +53,15 @@ export const languages = {
   rust: { file: 'node.rs', next: ['rustc --edition 2021 node.rs', testProgram('node')] },
 }
 
-/** Beside the sources, and beside the compiled code's folder. */
+/** The path to `examples/` differs between the sources and the compiled code. */
 const examples = ['../../examples', '../../../examples']
   .map((path) => join(import.meta.dirname, path))
   .find((path) => existsSync(path))
 
 /**
- * Copies a starting point into a folder. @returns the files @throws UsageError when one is there already; then nothing
- * is written
+ * Copies a template into a folder.
+ * @returns the names of the copied files
+ * @throws UsageError if any of them already exists; nothing is written in that case
  */
 export const writeStart = (start: Start, folder: string, only?: string): readonly string[] => {
   const from = join(examples ?? '', start)

@@ -1,6 +1,6 @@
 /**
- * Checks a history again and again while it grows: for `--stop-on-violation` and for `schism check --follow`. Each
- * check reads the file on a worker thread, so the thread of the clients only looks at the size of a file.
+ * Checks a history repeatedly while it grows, for `--stop-on-violation` and `schism check --follow`. Each check reads the
+ * file on a worker thread; the thread that runs the clients only polls the file's size.
  */
 import { once } from 'node:events'
 import { existsSync, statSync } from 'node:fs'
@@ -13,16 +13,16 @@ import type { CheckLimits } from '../limits.ts'
 import { JudgePool } from '../pool.ts'
 import type { Judged } from '../worker.ts'
 
-/** The share of the time in which a check runs. A pause after each check makes up the rest. */
+/** The fraction of the time spent checking. A pause after each check fills the rest. */
 const SHARE = 1 / 5
 
 /** How often the size of the file is read, ms. */
 const POLL_MS = 250
 
-/** The least time limit of one check, ms. It grows with the run, so that one hard search does not hold a core for long. */
+/** The minimum time limit of a check, ms. It starts low so that a hard search cannot hog a core, and grows with the run. */
 const FIRST_LIMIT_MS = 2000
 
-/** After its end mark, a run may still record that a node has crashed; ms. */
+/** How long to wait after the end marker, ms. A run may still record a node's crash in that time. */
 const AFTER_END_MS = 2000
 
 export interface Following {
@@ -35,13 +35,13 @@ export interface Following {
 }
 
 /**
- * @returns a settled violation or the reason why the file cannot be read; `ended` if the history is whole
+ * @returns a settled violation or the reason why the file cannot be read; `ended` if the history is complete
  * @throws UsageError for invalid options; an Error on a bug in a checker
  */
 export const follow = async (following: Following): Promise<Judged | 'ended' | 'aborted'> => {
   const pool = new JudgePool(following.limits, following.reportMode, 1)
   const { signal } = following
-  // A check that is under way is not waited for.
+  // On abort, do not wait for a running check.
   const aborted = once(signal, 'abort').then(() => 'aborted' as const)
   try {
     return await Promise.race([checkRepeatedly(following, pool), aborted])
@@ -56,7 +56,7 @@ const checkRepeatedly = async ({ input, limits, signal, onCheck }: Following, po
   const begun = monotonicMs()
   let last = { size: -1, at: begun, pauseMs: 0, hasEnded: false }
   while (!signal.aborted) {
-    // A run that has failed has a verdict, but no end mark.
+    // A failed run has a verdict, but no end marker.
     if (folder !== undefined && existsSync(join(folder, files.verdict))) return 'ended'
     const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0
     const now = monotonicMs()
@@ -68,7 +68,7 @@ const checkRepeatedly = async ({ input, limits, signal, onCheck }: Following, po
       if (verdict.valid === false || errorsOf(verdict).length > 0) return judged
       onCheck?.(judged)
       const at = monotonicMs()
-      // With a longer limit, the same events may be decided.
+      // After a timeout, retry even if the file has not grown: a longer limit may be enough.
       const isLate = hasReason(verdict, 'out-of-time') && timeoutMs < limits.timeoutMs
       last = { size: isLate ? -1 : size, at, pauseMs: (at - now) * (1 / SHARE - 1), hasEnded }
     }

@@ -1,4 +1,4 @@
-/** Checks the beginning of a growing history, on the worker thread. Writes nothing into the folder of a run. */
+/** Checks a prefix of a growing history, on the worker thread. It writes nothing to the run's folder. */
 import type { History } from '../../../checkers/core/history/history.ts'
 import { findObservations } from '../../../checkers/shared/fault-events.ts'
 import { pluralize } from '../../../checkers/shared/format.ts'
@@ -15,9 +15,9 @@ import { selectCheckers, withModel } from '../select.ts'
 import { keepSettled } from './settled.ts'
 
 export interface Prefix {
-  /** A settled violation, or unknown with one reason, which says what is known. */
+  /** Either a settled violation (see `settled.ts`), or unknown with one reason that says how far the check got. */
   readonly verdict: VerdictRecord
-  /** Whether the history has the mark of a run's end. It is then left to the ordinary check. */
+  /** Set if the history has its end marker. The regular check takes over from there. */
   readonly hasEnded?: true
 }
 
@@ -49,13 +49,13 @@ export const judgePrefix = async (
     : undecided(`the check of ${start} did not end`, limit.code)
 }
 
-/** The checkers, or why there are none yet. @throws UsageError for options that fit no history */
+/** Returns the checkers, or the reason why none can be chosen yet. @throws UsageError for invalid options */
 const selectSettling = async (asked: JudgeInput, history: History) => {
   const isInferred = asked.choice?.model === undefined
   try {
     const { choice } = await withModel(asked, history)
     const model = choice?.model
-    // Once a value is written again, these operations turn out to be those of `dirty-read`.
+    // If a value is written twice later on, the model turns out to be `dirty-read`.
     if (isInferred && model === 'causal-reverse') return 'the model is not certain yet: use --model'
     // As in the ordinary check, operations that fit two models must violate both.
     const weaker = isInferred && model !== undefined ? weakerModels[model] : undefined
@@ -68,7 +68,7 @@ const selectSettling = async (asked: JudgeInput, history: History) => {
     }
     return keepSettled(all, defined(context))
   } catch (error) {
-    // Later operations may tell the model.
+    // Later operations may still identify the model.
     const mayPass = error instanceof UsageError && isInferred && !(await findRun(asked.path))
     if (mayPass) return error.message
     throw error

@@ -1,6 +1,6 @@
 /**
  * No prefix of a correct history may stop a run. `workloads/shared/promise-table.test.ts` does the same for each promise,
- * with stores that keep nothing stronger.
+ * with stores that provide no stronger guarantee.
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -18,7 +18,7 @@ import { selectCheckers } from '../select.ts'
 
 const catalog = await loadCatalog()
 
-/** For each workload, the reference system that has it and lags most. */
+/** Assigns each workload to the reference system that supports it and lags the most. */
 const systems = {
   broadcast: ['broadcast'],
   crdt: ['crdt'],
@@ -49,13 +49,13 @@ const pairs = Object.entries(systems).flatMap(([system, workloads]) =>
 )
 
 test('every workload has a test of its prefixes', () => {
-  // A plan has the commands, and each answer is judged alone. The test of the promise table has the queue.
+  // `commands` takes its calls from a plan and checks each answer separately. The promise table's test covers `queue`.
   const tested = [...pairs.map(([workload]) => workload), 'log', 'queue', 'commands']
   expect(tested.toSorted()).toEqual([...catalog.workloads.keys()].toSorted())
 })
 
 test.each(pairs)(
-  'no prefix of a correct run of %s, on %s with faults, stops it',
+  'a correct run of %s on %s with faults is never stopped early',
   async (workload, system) => {
     for (let seed = 1; seed <= runsOf(1); seed++) {
       const run = { ...drawRun(targetsOf(system, 2)({}, { workload }), seed), rate: 40 }
@@ -67,7 +67,7 @@ test.each(pairs)(
   },
 )
 
-test('no prefix of a log stops it unless the whole log is a violation', () => {
+test('a log run is stopped early only if its full history is a violation', () => {
   fc.assert(
     fc.property(fc.oneof(correctLogs, logHistories), (history) => {
       if (log(history, unlimited).valid !== false) expect(findStops(history, { log })).toEqual([])

@@ -1,18 +1,21 @@
 /**
- * Which anomalies of a growing history are settled, so that no later event can undo them. Only those may stop a run.
+ * Decides which anomalies in a growing history are settled, meaning that no later event can explain them away. Only a
+ * settled anomaly may stop a run. For example, a set read that returns an element that was never added is settled. A read
+ * that lacks an acknowledged element is not, because the element may show up later.
  *
- * - An open operation counts as one with an unknown outcome, which covers every way in which it can end.
- * - The history ends with the mark `GROWING`, so no checker takes its last reads for final ones.
- * - Whatever may still arrive (a message that nobody has got, a job that has not finished) is left out below.
- * - Levels without real time let a read see a later write: see `unique-writes.ts`.
+ * The regular checkers run on the prefix, with four precautions:
+ * - An open operation counts as indeterminate, which covers every way in which it can complete.
+ * - The prefix ends with the marker `GROWING`, so no checker mistakes its last reads for final reads.
+ * - The table below omits anomalies that a late arrival would resolve: an undelivered message, an unfinished job.
+ * - At levels that ignore real time, a later write can explain a read: see `unique-writes.ts`.
  *
- * A checker or an anomaly that is not listed waits for the end of the history. So a new one cannot cause a false alarm.
+ * Checkers and anomalies that are not listed wait for the end of the history, so adding one cannot cause a false alarm.
  */
 import type { Anomaly, Checker, InitialValues } from '../../../checkers/core/checker.ts'
 import { CONSISTENCY_LEVELS, TRANSACTION_CHECKERS } from '../no-real-time.ts'
 import { knowsAllWriters } from './unique-writes.ts'
 
-/** All anomalies of a checker, some types, or those whose reads have known writers. */
+/** Which anomalies of a checker are settled: all, the listed types, or those in which every read has a known writer. */
 type Rule = 'all' | readonly string[] | 'known-writers'
 
 const withoutRealTime = [
@@ -81,7 +84,7 @@ const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
 ])
 
 export interface Context extends InitialValues {
-  /** What the user chose with `--model`. The checkers of transactions go by the names of their levels. */
+  /** The value of `--model`. It is needed because transaction checkers are named after their isolation levels. */
   readonly model?: string
 }
 
@@ -95,8 +98,8 @@ const findRule = (name: string, { model }: Context): Rule | undefined => {
 }
 
 /**
- * The checkers that can find settled anomalies, changed to report only those. They are never valid, and expect a history
- * that ends with `GROWING`.
+ * Keeps the checkers that can find settled anomalies, and wraps them to report only those. The wrapped checkers never return
+ * valid. They expect a history that ends with `GROWING`.
  */
 export const keepSettled = (
   checkers: Readonly<Record<string, Checker>>,

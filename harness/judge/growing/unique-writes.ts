@@ -1,10 +1,15 @@
 /**
- * Serializability and sequential consistency ignore real time, so a write that has not begun yet could explain any read.
- * A proof at such a level is settled only if each of its reads has its one writer already. A history in which no
- * value was written twice so far is assumed to go on like that.
+ * Decides whether a proof found in a prefix is settled, at levels that ignore real time.
  *
- * A later delete could explain a read of nothing, and a later write of the initial value a read of that. The workloads of
- * schism do neither to a register, but the history of another tool may.
+ * Under serializability or sequential consistency, a write that has not started yet could explain any read. So a proof is
+ * settled only if every value that it reads already has its unique writer. We assume that if no value has been written twice
+ * so far, none will be.
+ *
+ * Example: after `write 1`, a read of 2 is not settled, because `write 2` may still come. But if one session writes 1 and
+ * then 2, and another reads 2 and then 1, both writers are known and the violation is settled.
+ *
+ * A later delete could also explain a read of null, and a later write could explain a read of the initial value. schism's
+ * workloads do neither to a register, but a history from another tool may.
  */
 import type { InitialValues } from '../../../checkers/core/checker.ts'
 import type { History, HistoryEvent } from '../../../checkers/core/history/history.ts'
@@ -15,7 +20,10 @@ interface Access {
   readonly value: unknown
 }
 
-/** @param proof the `index` of each invocation. O(size of the history) */
+/**
+ * Whether every read in the proof has a known, unique writer. Costs O(size of the history).
+ * @param proof the `index` of each invocation
+ */
 export const knowsAllWriters = (
   history: History,
   proof: readonly number[],
@@ -57,7 +65,7 @@ const findWrittenValues = (history: History): ReadonlySet<string> | undefined =>
   return written
 }
 
-/** Undefined for an operation of another kind. */
+/** The reads and writes of an event; undefined if it is not an operation on registers or lists. */
 const listAccesses = (
   { f, key, value }: HistoryEvent,
   readsLists = false,
@@ -70,7 +78,7 @@ const listAccesses = (
     })
   if (f === 'read' || f === 'write') return [{ isWrite: f === 'write', key, value }]
   if (f !== 'cas' || !Array.isArray(value)) return undefined
-  // A compare-and-set that failed may name the value that it saw.
+  // A failed compare-and-set may include the value that it observed.
   return value.map((one, nth) => ({ isWrite: nth === 1, key, value: one }))
 }
 

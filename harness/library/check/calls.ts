@@ -1,7 +1,7 @@
-/** The types of the calls that an object's methods cause. */
+/** Derives call types from an object's methods. */
 import type { ModelCall } from '../../judge/own-model.ts'
 
-/** No argument is undefined, one is itself, and several are a list. */
+/** The `value` of a call: undefined for no arguments, the argument itself for one, and a list for several. */
 type ValueOf<Args extends readonly unknown[]> = Args extends readonly []
   ? undefined
   : Args extends readonly [infer Only]
@@ -13,8 +13,8 @@ type ValueOf<Args extends readonly unknown[]> = Args extends readonly []
         : Args | Args[0]
 
 /**
- * The calls of an object's methods, as a union that `f` tells apart: `Model<number, CallOf<Wallet>>`.
- * `Names` limits it to some methods.
+ * The calls of an object's methods, as a union discriminated by `f`: `Model<number, CallOf<Wallet>>`. `Names` limits it to
+ * some methods.
  */
 export type CallOf<T, Names extends keyof T = keyof T> = {
   [F in Names & string]: T[F] extends (...args: infer Args) => infer Result

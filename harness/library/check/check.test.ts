@@ -21,7 +21,7 @@ import {
 const store = mkdtempSync(join(tmpdir(), 'schism-library-'))
 afterAll(() => rmSync(store, { recursive: true }))
 
-/** One call after the other: name, argument, result. */
+/** A sequential history. Each call is a name, an argument and a result. */
 const inSequence = (...calls: (readonly [string, unknown?, unknown?])[]): HistoryEvent[] =>
   calls.flatMap(([f, value, result]): HistoryEvent[] => [
     { type: 'invoke', process: 0, f, value },
@@ -30,7 +30,7 @@ const inSequence = (...calls: (readonly [string, unknown?, unknown?])[]): Histor
 
 const outcomeOf = async (...args: Parameters<typeof check>) => (await check(...args)).outcome
 
-/** It changes its state in place. */
+/** This model mutates its state in place. */
 const stack = defineModel({
   init: [] as unknown[],
   step: (items, { f, value }) => {
@@ -54,7 +54,7 @@ describe('a model of init and step', () => {
     readonly isKnown: boolean
   }
 
-  /** Tries every order. */
+  /** A brute-force oracle that tries every order. */
   const isLinearizable = (calls: readonly Call[], items: readonly unknown[] = []): boolean =>
     calls.every(({ isKnown }) => !isKnown) ||
     calls.some((call) => {
@@ -73,7 +73,7 @@ describe('a model of init and step', () => {
     isKnown: fc.constantFrom(true, true, true, false),
   })
 
-  test('agrees with a search of all orders, also if it changes its state in place', async () => {
+  test('agrees with a brute-force search, even if it mutates its state', async () => {
     const property = fc.asyncProperty(fc.array(call, { maxLength: 6 }), async (drawn) => {
       const calls = drawn.map((one, at) => {
         const from = one.start * 20 + at
@@ -107,7 +107,7 @@ describe('a model of init and step', () => {
     )
   })
 
-  test('keeps states apart that differ only in the order of a Set', async () => {
+  test('distinguishes states that differ only in the order of a Set', async () => {
     const oldest = defineModel({
       init: new Set<unknown>(),
       step: (set, { f, value }) =>
@@ -120,7 +120,7 @@ describe('a model of init and step', () => {
       await assertLinearizable([...adds, ...inSequence(['oldest', undefined, first])], oldest)
   })
 
-  test('with a partition checks each object by itself', async () => {
+  test('with a partition checks each key separately', async () => {
     const history = inSequence(['write', 1], ['read']).map((event, at) => ({
       ...event,
       key: at >> 1,
@@ -129,7 +129,7 @@ describe('a model of init and step', () => {
     await assertLinearizable(history, { ...cell, partition: ({ key }) => key })
   })
 
-  test('names the wrong call first, also after 200 right ones', async () => {
+  test('names the wrong call first, even after 200 correct ones', async () => {
     const right = Array.from({ length: 200 }, (_, n) => ['add', 1, n + 1] as const)
     const model = defineModel({ init: 0, step: (n) => ({ state: n + 1, result: n + 1 }) })
     const { anomalies, message } = await check(inSequence(...right, ['add', 1, 200]), { model })
@@ -161,7 +161,7 @@ describe('a model of init and step', () => {
     [{ ...cell, partition: () => undefined }, 'partition of write(1): it returned undefined'],
     [{ ...cell, init: new Hidden() }, 'or give the model a stateKey'],
     [{ ...stack, init: [], stateKey: String }, 'it changed a state in place that cannot be copied'],
-  ])('that misbehaves is an error, and no verdict: %#', async (model, message) => {
+  ])('that misbehaves causes an error instead of a verdict: %#', async (model, message) => {
     await expect(check(inSequence(['write', 1]), { model: model as never })).rejects.toThrow(
       message,
     )
@@ -194,7 +194,7 @@ describe.each([
 describe('the recorder', () => {
   const fail = (error: Error) => () => Promise.reject(error)
 
-  test('copies a value when it sees it', async () => {
+  test('copies each value at the time it is recorded', async () => {
     const history = recorder()
     const list = [1]
     await history.record({ f: 'write', value: list }, () => {})
@@ -238,7 +238,7 @@ describe('the recorder', () => {
     )
   })
 
-  test('a level about sessions needs clients, and judges their order', async () => {
+  test("a session-based level requires clients, and checks each client's order", async () => {
     const run = async (isAnonymous: boolean, isOneClient: boolean) => {
       const history = recorder()
       const writer = isAnonymous ? history : history.client()
@@ -257,7 +257,7 @@ describe('the built-in checkers', () => {
       expect(await outcomeOf([], { model }), model).toBe('unknown')
   })
 
-  test.each([[5n], [[1, 2]], [{ a: 1 }]])('a register may begin as %o', (initial) =>
+  test.each([[5n], [[1, 2]], [{ a: 1 }]])('a register accepts the initial value %o', (initial) =>
     assertValid(inSequence(['read', undefined, initial]), { model: 'register', initial }),
   )
 
@@ -268,7 +268,7 @@ describe('the built-in checkers', () => {
     expect(await outcomeOf(history(true), { model: 'mutex' })).toBe('violation')
   })
 
-  test('take their levels and options', async () => {
+  test('check the requested isolation level', async () => {
     const skew = (['invoke', 'ok'] as const).flatMap((type) =>
       [0, 1].map((process) => ({
         type,
@@ -296,7 +296,7 @@ describe('the built-in checkers', () => {
       'versionOrder: set does not infer a version order',
     ],
     [{ model: 'set' }, 'read has a Set, but set expects a list'],
-  ])('refuse %j', async (options, message) => {
+  ])('reject the options %j', async (options, message) => {
     await expect(
       check(inSequence(['read', undefined, new Set()]), options as never),
     ).rejects.toThrow(message)
@@ -338,7 +338,7 @@ test('a failed assertion saves a report, and a history that schism check judges 
   expect(checked.exitCode).toBe(1)
 })
 
-test('the matchers pass for the outcome that they name, and never for unknown', async () => {
+test('the matchers pass on the expected outcome, and never on unknown', async () => {
   const [good, bad] = [1, 2].map((read) => inSequence(['write', 1], ['read', undefined, read]))
   await expect(good).toBeLinearizable(cell)
   await expect(bad).not.toBeConsistent({ model: 'register' })

@@ -7,13 +7,13 @@ import { type CheckOptions, type Judged, prepareCheck, requireSuccesses } from '
 import type { Recording } from './read-history.ts'
 
 export interface CheckResult {
-  /** `unknown`: the history shows too little, or a limit ended the search. It is no success. */
+  /** `unknown` means that the history has too few operations to judge, or that the search hit a limit. It is not a pass. */
   readonly outcome: 'valid' | 'violation' | 'unknown'
   /** The proofs of a violation. */
   readonly anomalies: readonly Anomaly[]
   /** Why a checker has no verdict. */
   readonly reasons: readonly Reason[]
-  /** All of that as text. */
+  /** The outcome, anomalies and reasons as text. */
   readonly message: string
   /** The path of the HTML report that a failed assertion has saved. A browser saves none. */
   readonly report?: string
@@ -32,7 +32,7 @@ export class ConsistencyError extends Error {
 }
 
 /**
- * Checks a history, and returns the outcome. It writes no file. Calls that have not ended count as unknown outcomes.
+ * Checks a history, and returns the outcome. It writes no file. Calls that have not completed count as indeterminate.
  * @throws UsageError for a wrong option, a malformed history, a value that cannot be compared, or a step that throws
  *
  * @example

@@ -30,7 +30,7 @@ export interface CheckOptions<State = unknown, Call extends ModelCall = ModelCal
   readonly initial?: unknown
   /** The options of a checker, as `schism list` shows them. */
   readonly options?: Readonly<Record<string, string | number | boolean>>
-  /** Anomalies of transactions that are no violation, such as `G2-item`. */
+  /** Transaction anomalies that do not count as violations, such as `G2-item`. */
   readonly tolerate?: readonly string[]
   /** What `rw-register` may use to infer the order of writes. */
   readonly versionOrder?: readonly ('wfr-keys' | 'sequential-keys' | 'linearizable-keys')[]
@@ -59,7 +59,7 @@ export interface Judged {
   readonly verdict: VerdictRecord
 }
 
-/** @throws UsageError for options that fit no history. The function throws one for a bad history or model. */
+/** @throws UsageError for invalid options. The returned function throws one for a bad history or model. */
 export const prepareCheck = async (
   options: CheckOptions,
 ): Promise<(recording: Recording) => Judged> => {
@@ -89,7 +89,7 @@ export const chooseByOptions = (
   })
 }
 
-/** A method that always throws leaves only unknown outcomes, which every model allows. */
+/** Makes the verdict unknown if a method never succeeded: its calls are all indeterminate, which every model allows. */
 export const requireSuccesses = ({ history, verdict }: Judged): Judged => {
   const counted = stats()(history, startLimits(DEFAULT_CHECK_LIMITS))
   if (verdict.valid === false || counted.valid !== 'unknown' || history.length === 0)
@@ -132,7 +132,7 @@ const toOptionNames = (message: string): string =>
     name.replaceAll(/-(.)/g, (__, letter: string) => letter.toUpperCase()),
   )
 
-/** Models and checkers that ask who made a call. */
+/** Models and checkers that need to know which client made each call. */
 const WITH_CLIENTS = [
   'mutex',
   'lock',
@@ -155,7 +155,7 @@ const decideAnonymous = (
   return Object.keys(checkers).join() === 'linearizable' ? 'shared' : 'single'
 }
 
-/** A checker that expects a list of elements or a table of balances would take a `Set` or `Map` for a wrong answer. */
+/** Rejects `Set` and `Map` values. A checker that expects a list or a plain object would report them as wrong results. */
 const refuseCollections = (history: History, checker: string): void => {
   for (const { f, value, index } of history)
     if (isJsValue(value) && /^(Set|Map) /.test(value.$js))

@@ -1,4 +1,4 @@
-/** Turns what a test has recorded into the history that checkers read. */
+/** Converts a test's recording into the history that checkers read. */
 import {
   type EventInput,
   type History,
@@ -9,7 +9,7 @@ import { toRecordable, UncomparableValue } from '../../../checkers/core/js-value
 import { UsageError } from '../../errors.ts'
 import type { RecordedCall, RecordedEvent, Recorder } from './recorder.ts'
 
-/** An event in Jepsen's terms. `ok` happened, `fail` did not, and `info` may have. The list is in the order of real time. */
+/** An event in Jepsen's terms. `ok` happened, `fail` did not, and `info` may have. Events are listed in real-time order. */
 export interface HistoryEvent extends RecordedCall {
   readonly type: 'invoke' | 'ok' | 'fail' | 'info'
   readonly process: number | 'nemesis'
@@ -22,8 +22,9 @@ export interface HistoryEvent extends RecordedCall {
 export type Recording = Recorder | readonly HistoryEvent[]
 
 /**
- * How calls without a client become processes. `shared` uses as few as possible, which makes reports compact, but
- * suggests sessions that did not exist. `single` gives each call its own. `refused` is for checks of sessions.
+ * How calls without a client become processes. `shared` uses as few as possible, which makes reports compact, but suggests
+ * sessions that did not exist. `single` gives each call its own. `refused` rejects such calls, for checks that depend on
+ * sessions.
  */
 export type Anonymous = 'shared' | 'single' | { readonly refused: string }
 

@@ -4,18 +4,18 @@ import { toRecordable } from '../../../checkers/core/js-values.ts'
 import { monotonicMs } from '../../clock.ts'
 import { messageOf, UsageError } from '../../errors.ts'
 
-/** What was asked for. */
+/** An operation and its argument. */
 export interface RecordedCall {
   /** The name of the operation. */
   readonly f: string
   /** Its argument. */
   readonly value?: unknown
-  /** The object that it concerns. Built-in models check each key separately. */
+  /** The object that it acts on. Built-in models check each key separately. */
   readonly key?: Key
 }
 
 /**
- * What an error says about a call.
+ * How to interpret an error that a call throws.
  * - `unknown`: it may have happened, or may still happen. That is right for timeouts and broken connections.
  * - `failed`: it certainly did not happen.
  * - `result`: the error is its answer, and the model must expect it: `result: new RangeError('too much')`.
@@ -23,7 +23,7 @@ export interface RecordedCall {
 export type ErrorOutcome = 'unknown' | 'failed' | 'result'
 
 export interface RecorderOptions {
-  /** Default: `unknown`, which can never cause a false alarm; but `failed` for schism's `DefiniteError`. */
+  /** Default: `unknown`, which can never cause a false alarm. Only schism's `DefiniteError` defaults to `failed`. */
   readonly errors?: ErrorOutcome | ((error: unknown, call: RecordedCall) => ErrorOutcome)
 }
 
@@ -41,7 +41,7 @@ export interface Caller {
   record<T>(call: RecordedCall, run: () => T | PromiseLike<T>): Promise<T>
   /**
    * Records each call of a method: `f` is its name, and `value` its argument, or the list of them if there are several.
-   * Calls of the object to itself are not recorded.
+   * Calls that the object makes to itself are not recorded.
    */
   wrap<T extends object>(object: T): AsyncMethods<T>
 }
@@ -59,10 +59,10 @@ export interface Recorder extends Caller {
 /** The start or the end of a call. */
 export interface RecordedEvent extends RecordedCall {
   readonly type: EventInput['type']
-  /** The number of the call, which its start and its end share. */
+  /** Identifies the call. Its invocation and its completion have the same number. */
   readonly call: number
   readonly process?: number
-  /** Since the recorder was made, ns. */
+  /** Nanoseconds since the recorder was created. */
   readonly time: number
   readonly error?: string
 }
@@ -109,7 +109,10 @@ const makeCaller = (record: Caller['record']): Caller => ({
 export const valueOfArguments = (args: readonly unknown[]): unknown =>
   args.length <= 1 ? args[0] : args
 
-/** An object whose methods go through `around`. The proxy has an empty target, because that of a frozen object must not lie. */
+/**
+ * Routes an object's method calls through `around`. The proxy's target is empty, because a proxy may not replace the
+ * properties of a frozen target.
+ */
 export const wrapMethods = <T extends object>(
   object: T,
   around: (name: string, args: readonly unknown[], run: () => unknown) => Promise<unknown>,
@@ -186,7 +189,7 @@ class EventLog {
     const unknown = Object.keys(call).find((name) => !['f', 'key', 'value'].includes(name))
     if (unknown !== undefined)
       throw this.refuse(`record ${call.f}: unknown member ${unknown}; expected f, key and value`)
-    // A promise has begun already, so its start would be recorded too late.
+    // A promise is already running, so its invocation would be recorded too late.
     if (typeof run !== 'function')
       throw this.refuse(
         `record ${call.f}: expected a function that makes the call, such as () => db.get()`,
@@ -209,7 +212,7 @@ class EventLog {
 
   private classify(error: unknown, call: RecordedCall): ErrorOutcome {
     const { errors } = this.options
-    // By name, because a CommonJS test has its own copy of the class.
+    // Compare by name, because a CommonJS test has its own copy of the class.
     if (errors === undefined) return Object(error).name === 'DefiniteError' ? 'failed' : 'unknown'
     const outcome =
       typeof errors === 'function' ? this.guard('errors', () => errors(error, call)) : errors

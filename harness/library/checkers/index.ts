@@ -1,4 +1,4 @@
-/** `schism/checkers`: the built-in checkers for a user's workload, and what it takes to write and test another one. */
+/** `schism/checkers`: the built-in checkers for a user's workload, and the tools to write and test new ones. */
 export {
   type Anomaly,
   type Checker,

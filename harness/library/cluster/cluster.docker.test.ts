@@ -37,7 +37,7 @@ const write = (name: string, text: string): string => {
   return join(folder, name)
 }
 
-/** Runs a file of the project. All that schism creates for it gets the job's label. */
+/** Runs a file of the project. Everything that schism creates for it gets the job's label. */
 const run = (file: string, job: string, nodeOptions: readonly string[] = []) =>
   execa('node', [...nodeOptions, file], {
     cwd: folder,
@@ -54,7 +54,7 @@ const countCreated = async (job: string): Promise<number> => {
   return containers.length + networks.length + (Volumes ?? []).length
 }
 
-/** Listens after a moment, so that a test notices if nothing waits for that. */
+/** A server that starts listening after a delay, so that a test fails if schism does not wait for it. */
 const server = [
   'perl',
   '-MIO::Socket',
@@ -83,7 +83,7 @@ const connects = async (cluster: TestCluster, node: string): Promise<boolean> =>
   return succeeds(connected.finally(() => socket.destroy()))
 }
 
-test('the example of the docs shows the write that a failover of Redis loses', async () => {
+test('the example in the docs shows that a Redis failover loses a write', async () => {
   const { file, text } = readGuide('library-clusters.md')[0]!.steps[0]!
   expect(text.trim().split('\n').length).toBeLessThanOrEqual(30)
   const job = `example-${process.pid}`
@@ -104,7 +104,7 @@ describe('a cluster from a compose file, through the tunnel', () => {
   })
   afterAll(() => cluster?.stop())
 
-  test('serves when it has started, and shows its nodes, helpers, ports and logs', async () => {
+  test('is ready after startup, and exposes its nodes, helpers, ports and logs', async () => {
     expect(cluster.nodes).toMatchObject([{ name: 'web', ports: [8080] }, { name: 'worker' }])
     expect(cluster.helpers).toMatchObject([{ name: 'db', role: 'helper', ports: [] }])
     expect(await cluster.exec('db', ['hostname'])).toBe('db\n')
@@ -113,7 +113,7 @@ describe('a cluster from a compose file, through the tunnel', () => {
     expect(() => cluster.endpoint('wep')).toThrow('unknown node "wep"; nodes: web, worker, db')
   })
 
-  test('refuses wrong plans, faults that it is not prepared for, and a fault that is active', async () => {
+  test('rejects invalid plans, unprepared faults, and a fault that is already active', async () => {
     const targets = ['web']
     // @ts-expect-error the plan lacks a field
     await expect(cluster.inject('stop', { targets })).rejects.toThrow('stop.plan.graceMs: expected')
@@ -151,7 +151,7 @@ describe('a cluster from a compose file, through the tunnel', () => {
     await expect(cluster.ready()).rejects.toBeInstanceOf(NotReady)
   })
 
-  test('rejects the calls that are under way when its signal aborts', async () => {
+  test('rejects pending calls when its signal aborts', async () => {
     const waiting = cluster.exec('db', ['sleep', '600'])
     interrupt.abort(new Error('enough'))
     await expect(waiting).rejects.toThrow('enough')

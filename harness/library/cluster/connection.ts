@@ -1,4 +1,4 @@
-/** The user's end of the process that owns a cluster. It keeps the user's process alive only while a call is under way. */
+/** The user's side of the channel to the owner process. It keeps the user's process alive only while a call is pending. */
 import type { ChildProcess } from 'node:child_process'
 import type { Reason } from '../../../results/outcome.ts'
 import { EnvironmentError, FaultWithoutEffect, NotReady, UsageError } from '../../errors.ts'
@@ -20,7 +20,7 @@ export class Connection {
   constructor({ signal, onProgress }: AttachOptions) {
     signal?.throwIfAborted()
     this.signal = signal
-    // It inherits no pipe, or whoever reads the test's output would wait for the clean-up too.
+    // The child inherits no pipes; otherwise a reader of the test's output would also wait for the cleanup.
     this.child = forkHelper(new URL('./owner-main.js', import.meta.url))
     this.child.on('message', (message: FromOwner) => {
       if ('line' in message) onProgress?.(message.line)

@@ -1,4 +1,4 @@
-/** Injects and heals faults when a user's code says so. The performer of scheduled faults does the work. */
+/** Injects and heals faults on request from the user's code, with the same `Performer` that runs scheduled faults. */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { find } from '../../catalog.ts'
@@ -22,9 +22,9 @@ export class ManualFaults {
   /** Grows with each injection. */
   private readonly episodes: PlannedEpisode[] = []
   private readonly injected = new Map<number, ActiveEpisode>()
-  /** By name, from the first step of the injection to the last of the heal. */
+  /** Faults by name, from the start of the injection to the end of the heal. */
   private readonly active = new Map<string, PlannedFault>()
-  /** Also faults whose heal has failed. */
+  /** Faults that still need a heal, including those whose heal failed. */
   private readonly unhealed = new Map<string, Fault>()
   private readonly performer: Performer
 
@@ -101,14 +101,14 @@ export class ManualFaults {
     }
   }
 
-  /** Heals what is left, without evidence: the containers' owner may have stopped some of them. */
+  /** Heals the remaining faults without verifying the result, because the containers' owner may have stopped some of them. */
   async healRest(): Promise<void> {
     if (this.unhealed.size === 0) return
     const heal = async (): Promise<void> => {
       await this.cluster.refresh()
       await healAll(this.unhealed, this.cluster.running, this.clock)
     }
-    // The owner may remove a container just now, as Testcontainers does when the test process has died.
+    // Retry once: a container may be removed during the heal, as Testcontainers does when the test process dies.
     if (!(await succeeds(heal()))) await heal()
   }
 }

@@ -1,4 +1,4 @@
-/** The cluster as a user's test holds it. */
+/** The cluster object that a user's test works with. */
 import type { Exit, Json } from '../../../checkers/shared/fault-events.ts'
 import { redirectSockets } from '../../cluster/docker/tunnel/redirect.ts'
 import { UsageError } from '../../errors.ts'
@@ -17,7 +17,7 @@ export class ClusterHandle implements TestCluster {
   nodes: readonly NodeInfo[] = []
   helpers: readonly NodeInfo[] = []
   proxy: string | undefined
-  // A private field of TypeScript would be printed with every failed assertion on this object.
+  // These are `#` fields, because a failed assertion on this object would print TypeScript's `private` ones.
   readonly #connection: Connection
   readonly #active = new Set<ActiveFault>()
   #endRedirection: (() => void) | undefined

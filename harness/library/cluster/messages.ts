@@ -5,7 +5,7 @@ import type { ContainerAddress, Route } from '../../cluster/cluster.ts'
 import type { Endpoint, HealEvidence } from './types.ts'
 
 export interface Injected {
-  /** Names this injection in a later `heal`. */
+  /** Identifies this injection in a later `heal`. */
   readonly episode: number
   readonly targets: readonly string[]
   readonly evidence: Evidence

@@ -1,4 +1,4 @@
-/** Checks what a user asks for, and starts or attaches the cluster with the code that runs use. */
+/** Validates the user's request, then starts or attaches the cluster with the same code that runs use. */
 import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import { defined } from '../../../results/defined.ts'
@@ -48,7 +48,7 @@ const clusterOptions = attachOptions.extend({
 
 const composeSource = composeSystem.partial({ services: true, client: true })
 
-/** @throws UsageError that begins with the place */
+/** @throws UsageError whose message begins with `place` */
 export const parse = <T>(place: string, schema: z.ZodType<T>, value: unknown): T => {
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data

@@ -1,4 +1,4 @@
-/** What the process that owns a cluster does for the user's process. */
+/** The operations that the owner process performs on behalf of the user's process. */
 import { z } from 'zod'
 import type { Exit, Json } from '../../../checkers/shared/fault-events.ts'
 import { realClock, withDeadline } from '../../clock.ts'
@@ -11,7 +11,7 @@ import { ManualFaults } from './faults.ts'
 import type { Operations } from './messages.ts'
 import { attachOthers, type Context, type OpenCluster, parse, startOwn, timeout } from './open.ts'
 
-/** How long a fault that is under way may go on after its containers were removed, ms. */
+/** How long to wait for a pending injection or heal after the containers have been removed, ms. */
 const LATE_FAULT_MS = 2000
 
 export class Owner implements Operations {
@@ -27,7 +27,7 @@ export class Owner implements Operations {
 
   constructor(private readonly progress: (line: string) => void) {}
 
-  /** @throws the loss of the engine in place of any result: without the engine, correct nodes seem to crash or hang */
+  /** @throws if contact with the container engine is lost, whatever the result: correct nodes then appear to crash or hang */
   async perform(operation: keyof Operations, args: readonly unknown[]): Promise<unknown> {
     if (operation === 'stop') return this.stop()
     let result: unknown

@@ -15,8 +15,8 @@ import type {
  *
  * Stop it with `await using` or `stop()`. If your process ends first, even by SIGKILL, schism removes the containers.
  *
- * @param source a name from `schism list`, the path or URL of a system file, or `{ compose: FILE }`. Relative paths
- * begin in the working directory
+ * @param source a name from `schism list`, the path or URL of a system file, or `{ compose: FILE }`. Relative paths are
+ * resolved from the working directory
  * @throws UsageError for an unknown system or option, before anything starts
  * @throws EnvironmentError without a container engine, and its subclass NotReady if the system does not serve in time
  * @example
@@ -41,10 +41,10 @@ export const startCluster = (
 ): Promise<TestCluster> => open('start', () => describeSource(source), options)
 
 /**
- * Takes containers that already run, such as those of Testcontainers, so that faults can be injected into them.
+ * Attaches to running containers, such as those of Testcontainers, so that faults can be injected into them.
  *
- * schism never removes them. It heals them at `stop()`, and also if your process dies. Network, process, clock and
- * resource faults work; for other faults, and if a container's settings forbid one, `inject` throws the reason.
+ * schism never removes them. It heals them at `stop()`, and also if your process dies. Network, process, clock and resource
+ * faults work; for other faults, and if a container's settings forbid one, `inject` throws the reason.
  *
  * @param containers by the names that plans use for them: `{ redis: startedContainer, app: 'my-container' }`
  * @throws UsageError if a container does not exist or does not run
@@ -83,13 +83,13 @@ const open = async (
     await connection.call(operation, subject, settings)
     return new ClusterHandle(connection, await connection.call('list'))
   } catch (error) {
-    // The first error explains more than one of the clean-up.
+    // The original error is more useful than an error from the cleanup.
     await connection.stop().catch(() => {})
     throw error
   }
 }
 
-// These only make plain data of the arguments. The owner checks them, because that needs zod, which is slow to load.
+// These functions only convert the arguments to plain data. The owner validates them, because zod is slow to load.
 
 const describeSource = (source: ClusterSource): unknown =>
   typeof source === 'object' && source !== null && 'compose' in source
@@ -101,7 +101,7 @@ const toPath = (file: string | URL): unknown =>
 
 const describeContainers = (containers: Readonly<Record<string, ContainerReference>>): unknown => {
   const idOf = (container: unknown): unknown => Object(container).getId?.() ?? container
-  // One container without a name is a likely mistake, and its fields may not fit into a message.
+  // Passing a bare container is a likely mistake, and its fields may not be serializable.
   if (typeof containers !== 'object' || Array.isArray(containers)) return null
   if (containers === null || typeof containers.getId === 'function') return null
   const ids = Object.entries(containers).map(([name, container]) => [name, idOf(container)])

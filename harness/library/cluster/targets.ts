@@ -2,7 +2,7 @@
 
 type Pick = 'one' | 'minority' | 'majority' | 'all'
 
-/** A list of node names, a role such as `'sentinel'`, or a word that is resolved at the injection. */
+/** A list of node names, a role such as `'sentinel'`, or a selector that is resolved at injection time. */
 export type Targets =
   | 'primary'
   | 'leader'

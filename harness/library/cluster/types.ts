@@ -8,7 +8,7 @@ export type FaultName = keyof FaultPlans
 
 /** Services of a Docker Compose file, with the fields that `schism.config.ts` has for them. */
 export type ComposeSource = Partial<Omit<ComposeSystem, 'compose'>> & {
-  /** One file, or several of which later ones win. */
+  /** One file or several. Later files override earlier ones. */
   readonly compose: string | URL | readonly (string | URL)[]
 }
 
@@ -31,7 +31,7 @@ export interface ClusterOptions extends AttachOptions {
   readonly version?: string | undefined
   /** The system's own options, such as `{ 'down-after-ms': 500 }`. */
   readonly options?: Readonly<Record<string, string | number | boolean>> | undefined
-  /** Faults to prepare at the start. Disk faults, `grow`, `upgrade` and `downgrade` need that; others do not. */
+  /** Faults to prepare for at startup. Only disk faults, `grow`, `upgrade` and `downgrade` must be listed. */
   readonly faults?: readonly FaultName[] | undefined
   /** How long the system may take to become ready, ms, after its images are built. Default: 60000 for most systems. */
   readonly readyTimeoutMs?: number | undefined
@@ -52,7 +52,7 @@ export interface NodeInfo {
   readonly role: string
   /** Its service in a compose file. */
   readonly service?: string
-  /** Its IPv4 address, which all nodes can reach, and this process' drivers too: see `TestCluster.endpoint`. */
+  /** Its IPv4 address. All nodes and this process's drivers can reach it: see `TestCluster.endpoint`. */
   readonly host: string
   /** The TCP ports on which it listened when it was last ready. */
   readonly ports: readonly number[]
@@ -80,9 +80,9 @@ export interface ActiveFault extends AsyncDisposable {
 
 /** Running containers. `await using` stops them at the end of the block. */
 export interface TestCluster extends AsyncDisposable {
-  /** The containers that take faults. */
+  /** The containers that faults can target. */
   readonly nodes: readonly NodeInfo[]
-  /** Containers that the nodes depend on, and of which faults reach only the links. */
+  /** Containers that the nodes depend on. Faults affect only their network links. */
   readonly helpers: readonly NodeInfo[]
   /**
    * The address of one node or helper. If this machine cannot route to it, as with Docker Desktop, schism sends this
@@ -108,7 +108,7 @@ export interface TestCluster extends AsyncDisposable {
   /**
    * Injects a fault, and returns when schism has measured its effect.
    * @throws UsageError for a bad plan, or if this fault is already active
-   * @throws FaultWithoutEffect if it failed or changes nothing; what was installed of it is healed
+   * @throws FaultWithoutEffect if the fault failed or changed nothing; any partial effects are healed
    */
   inject<F extends FaultName>(fault: F, plan: FaultPlans[F]): Promise<ActiveFault>
   /** Heals all active faults. @throws EnvironmentError if one is still measurable */
@@ -123,10 +123,10 @@ export interface TestCluster extends AsyncDisposable {
   logs(node: string, lines?: number): Promise<string>
   /** Runs a command in a node or helper, and returns its output. @throws EnvironmentError if its exit code is not 0 */
   exec(node: string, argv: readonly string[]): Promise<string>
-  /** The processes of nodes that have ended without a signal from schism: crashes, also those that a fault has provoked. */
+  /** Lists node processes that exited without a signal from schism: crashes, including those that a fault provoked. */
   exits(): Promise<Exit[]>
   /**
-   * Removes all that schism has created. Attached containers are healed, and keep running. May be called again.
+   * Removes everything that schism created. Attached containers are healed, and keep running. May be called again.
    * @throws EnvironmentError that names what could not be healed or removed
    */
   stop(): Promise<void>

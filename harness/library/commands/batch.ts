@@ -1,4 +1,4 @@
-/** What a test and a replay share: they execute some runs, and describe the worst. */
+/** Shared by `test` and `replay`: executes a batch of runs and reports the worst one. */
 import { outcomes, type Reason } from '../../../results/outcome.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import {
@@ -20,9 +20,9 @@ export interface Batch {
   readonly count: number
   /** No run starts after this time, ms; absent: no limit. */
   readonly budgetMs: number | undefined
-  /** Whether all runs are the same by construction, so that their share of violations says nothing. */
+  /** Whether all runs are identical by construction, which makes their violation rate meaningless. */
   readonly isExact?: boolean
-  /** Looks at all results: adds lines, fields of the JSON document, and reasons. */
+  /** Examines all results, and adds output lines, JSON fields and reasons. */
   readonly review?: (results: readonly RunResult[]) => Review
 }
 
@@ -39,9 +39,9 @@ export interface BatchResult {
   readonly worst: RunResult | undefined
   /** The share of violations, if there are several runs that may differ. */
   readonly repeated: ViolationShare | undefined
-  /** The report of the worst run, and what all runs show together; absent if that run has no report. */
+  /** The report of the worst run, followed by a summary of all runs; absent if that run has no report. */
   readonly text: string | undefined
-  /** What went wrong and is not in the text, one line each. */
+  /** Problems that `text` does not mention, one line each. */
   readonly problems: readonly string[]
   /** The fields that the review adds to the JSON document. */
   readonly json: object
@@ -83,7 +83,7 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   return { summary, results, worst, repeated, text, problems, json }
 }
 
-/** One run at a time is shown live. Of several, only the outcomes are. */
+/** Shows live progress if runs execute one at a time, and only their outcomes otherwise. */
 const execute = async (
   { run, jobs, count, budgetMs = Number.POSITIVE_INFINITY }: Batch,
   { executor, queue }: Execution,

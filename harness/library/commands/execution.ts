@@ -13,7 +13,7 @@ import type { Coordinator } from '../../queue/coordinator.ts'
 import type { Progress } from '../../run/progress.ts'
 import { rememberCode } from '../../run/trust.ts'
 
-/** Where a command executes its runs, and who hears about them. */
+/** Where a command executes its runs, and where it reports progress. */
 export interface CommandContext
   extends Pick<LocalOptions, 'store' | 'limits' | 'jobs' | 'observer'> {
   /** The address of a queue; empty: a new one on this machine; absent: none. */
@@ -32,24 +32,24 @@ export interface CommandContext
 export interface Session {
   /** The command, for the messages of workers. */
   readonly title: string
-  /** Some runs that stand for all: their backends, and the files that they need. The user has chosen all their code. */
+  /** Representative runs, which determine the backends and files needed. The user has chosen all code that they load. */
   readonly runs: readonly (SystemSpec & { readonly cluster: ClusterName })[]
 }
 
 export interface Execution {
   readonly executor: Executor
-  /** This machine, also with a queue. A simulated candidate of the minimizer takes less time than its way to a worker. */
+  /** The local executor, even with a queue: simulating a minimizer candidate is faster than sending it to a worker. */
   readonly local: Executor
   /** The executor, if it is a queue. */
   readonly queue?: Coordinator
 }
 
-/** Whether runs can use containers. With the address of a queue, its workers' engines count, and not this machine's. */
+/** Whether runs can use containers. With a remote queue, the workers provide the container engine. */
 export const hasEngine = async (queueAddress: string | undefined): Promise<boolean> =>
   Boolean(queueAddress) ||
   (await (await import('../../cluster/docker/require-engine.ts')).missing()) === undefined
 
-/** Gives the executor to `use`, and closes it afterwards. @throws StoreError before any run if the store is unusable */
+/** Passes the executor to `use`, and closes it afterwards. @throws StoreError before any run if the store is unusable */
 export const withExecution = <T>(
   context: CommandContext,
   { title, runs }: Session,

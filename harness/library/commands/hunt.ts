@@ -16,11 +16,11 @@ import { parseSeeds } from './ranges.ts'
 const PROGRESS_MS = 5000
 
 export interface SingleHuntRequest extends HuntRequest {
-  /** A range such as `1..1000`, each seed of which draws one run. */
+  /** A range such as `1..1000`. Each seed generates one run. */
   readonly seeds?: string | undefined
   /** Whether to continue after a violation. */
   readonly all?: boolean | undefined
-  /** Called when the request has proved valid, before the first run. */
+  /** Called after the request is validated, before the first run. */
   readonly onStart?: () => void
 }
 
@@ -59,7 +59,7 @@ export const executeHunt = async (
   })
 }
 
-/** The violation counts, also if its minimized run cannot be stored. */
+/** Minimizes the violation, if there is one. It is still reported if the minimized run cannot be stored. */
 const minimizeFound = async (
   { coverage, violation }: HuntResult,
   opened: OpenedHunt,

@@ -1,4 +1,4 @@
-/** What a hunt and a campaign share: they plan their search, open its executor, and minimize in the same way. */
+/** Shared by `hunt` and `campaign`: plans the search, opens its executor and sets up the minimizer. */
 
 import { resolve } from 'node:path'
 import { defined } from '../../../results/defined.ts'
@@ -30,16 +30,16 @@ export interface OpenedHunt extends SearchOptions, Execution {
 }
 
 export interface HuntRequest extends SystemRequest {
-  /** Absent: until the time is over. */
+  /** The maximum number of runs. Default: as many as fit in the time budget. */
   readonly runs?: number | undefined
-  /** The time limits of the search and of minimizing, ms; absent: as usual for the backend. */
+  /** The time limits of the search and of minimizing, ms; the defaults depend on the backend. */
   readonly budgetMs?: number | undefined
   readonly shrinkMs?: number | undefined
-  /** A folder of findings to which to add the minimized run. */
+  /** Also save the minimized run to this findings folder. */
   readonly keep?: string | undefined
 }
 
-/** Gives the hunt to `use`. @throws UsageError before any run starts */
+/** Opens the hunt and passes it to `use`. @throws UsageError before any run starts */
 export const withHunt = async <T>(
   command: 'hunt' | 'campaign',
   request: HuntRequest,

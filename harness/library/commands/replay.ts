@@ -45,7 +45,7 @@ export const planReplay = (recorded: Recorded, request: ReplayRequest): Batch =>
   }
 }
 
-/** On a deterministic backend, all replays must give one history. It is the recorded one unless the code has changed. */
+/** On a deterministic backend, all replays must give the same history. It matches the recorded one unless the code has changed. */
 const compareHistories = (recorded: Recorded, results: readonly RunResult[]): Review => {
   // A replay that failed or was interrupted has no history to compare.
   const ended = results.filter(

@@ -31,7 +31,7 @@ import type { HuntRequest } from './open-hunt.ts'
 
 export interface Shrunk {
   readonly conclusion: Conclusion
-  /** The runs that it took to see the violation again. */
+  /** The number of runs needed to reproduce the violation. */
   readonly runs: number
   /** Absent if no run showed the violation. */
   readonly minimized?: Minimized
@@ -77,7 +77,7 @@ export const executeShrink = async (
 export const describeShrunk = ({ conclusion, minimized }: Shrunk): string =>
   minimized === undefined ? conclusion.reasons[0]!.message : describeMinimized(minimized)
 
-/** The violation in the stored files. A simulation is quicker to repeat, which also shows that it still fails. */
+/** Reads the violation from the stored files. A simulation is rerun instead, which is faster and shows that it still fails. */
 const readViolation = async (
   { folder, cluster, run: trusted }: Recorded,
   anomaly: string,
@@ -88,13 +88,13 @@ const readViolation = async (
     return undefined
   const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
   const executed = readJson(join(folder, EXECUTED), executedSchedule)
-  // The minimizer executes variants of this run. Beside a finding, nobody has checked the code that run.json names.
+  // The minimizer executes variants of this run, so use the trusted spec: a finding's run.json may name unvetted code.
   const { id, startedAt, clockOrigin, environment } = readRun(folder)
   const run = { ...trusted, id, startedAt, environment, ...defined({ clockOrigin }) }
   return findViolation({ ...judged, folder, run, executed, tookMs: 0 }, anomaly)
 }
 
-/** Runs of the same specification, each with another seed, after which the violation counts as not reproduced. */
+/** How many seeds to try before the violation counts as not reproduced. */
 const ATTEMPTS = { inMemory: 48, otherwise: 5 }
 
 type SearchOptions = ConstructorParameters<typeof ExecutedCandidates>[1] & {
@@ -103,7 +103,10 @@ type SearchOptions = ConstructorParameters<typeof ExecutedCandidates>[1] & {
   readonly end: number
 }
 
-/** Executes the run until it shows the anomaly. The machine is so different that it gets variants of a stored run. */
+/**
+ * Repeats the run until it shows the anomaly. A VM behaves so differently from containers that it gets variants of the
+ * stored run instead.
+ */
 const searchViolation = async (
   { run }: Recorded,
   stored: Violation | undefined,

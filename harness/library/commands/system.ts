@@ -1,4 +1,4 @@
-/** What a test and a hunt are asked to run. */
+/** The system and settings that `test` and `hunt` are asked to run. */
 import type { RunSpec } from '../../../results/run.ts'
 import type { RunParameters } from '../../../results/run-parameters.ts'
 import type { UserSystem } from '../../../results/user-system.ts'
@@ -7,7 +7,7 @@ import { specifyFiles } from '../../run/own-files.ts'
 import { loadSystem, nameOption, type ResolvedSystem } from '../../user-systems/resolve.ts'
 
 export interface SystemRequest {
-  /** A text is a name in the catalog, or the path of a file. */
+  /** A string is either a name in the catalog or the path of a file. */
   readonly system: UserSystem
   readonly parameters: Partial<RunParameters>
   /** Options of the system and the workload. */

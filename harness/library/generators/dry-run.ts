@@ -7,9 +7,9 @@ import { simulate } from '../../run/simulate-calls.ts'
 export interface DryRunOptions<C extends Call = Call> {
   /** The number of client threads; default 3. */
   readonly threads?: number
-  /** Ends a generator that has no end; default 1000. */
+  /** Stops the generator after this many calls; default 1000. */
   readonly maxCalls?: number
-  /** Stands for the client: returns the result of a call, or throws. Default: returns the call's own value. */
+  /** A stand-in for the client: returns the result of a call, or throws. Default: returns the call's own value. */
   readonly answer?: (call: C) => C['value']
 }
 

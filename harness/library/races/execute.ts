@@ -7,7 +7,7 @@ import type { HistoryEvent } from '../check/read-history.ts'
 import { type AsyncMethods, recorder, valueOfArguments, wrapMethods } from '../check/recorder.ts'
 import { listThreads, nameThread, type Program, type ProgramCall } from './program.ts'
 
-/** Stands in for the world outside the tested object. schism chooses the order in which waiting code goes on. */
+/** Simulates the tested object's I/O and timers. schism chooses the order in which waiting code resumes. */
 export interface Scheduler {
   /** Waits like a timer or a request: anything else may happen first. The label appears in the schedule of a race. */
   pause(label?: string): Promise<void>
@@ -23,13 +23,13 @@ export interface Subject {
   dispose?(object: unknown): unknown
 }
 
-/** How the run of a program ended. `blocked`: calls wait, and nothing is left that could wake them. */
+/** How an execution ended. `blocked` means that calls are waiting and nothing is left to wake them. */
 export type Ending = 'done' | 'blocked' | 'endless'
 
-/** A program that releases more pauses than this is taken to spin for ever. */
+/** A program that resumes from more pauses than this is assumed to loop forever. */
 export const MOST_STEPS = 10_000
 
-/** Taken before a test can install fake timers. */
+/** Captured before a test can install fake timers. */
 const { setTimeout, clearTimeout, setImmediate } = globalThis
 
 /** Waits until all promises that can settle have done so. */
@@ -44,11 +44,11 @@ const settle = (): Promise<void> =>
   })
 
 export class Execution {
-  /** What happened, a line each. */
+  /** The steps of the execution, one line each. */
   readonly trace: string[] = []
   /** Whether a call began during another one. */
   hasOverlap = false
-  /** How often a pause ended before the newest one: about the number of switches between threads. */
+  /** How often a pause other than the newest one was released. This approximates the number of context switches. */
   preemptions = 0
   private readonly pauses: Promise<void>[] = []
   private readonly history = recorder({ errors: 'result' })
@@ -76,9 +76,9 @@ export class Execution {
   }
 
   /**
-   * Releases one pause after the other. Call it again to wait longer for a blocked program.
+   * Releases pauses one at a time. Call it again to wait longer for a blocked program.
    * @param patienceMs how long to wait for real timers and real I/O, if no pause is left
-   * @throws what `create` throws
+   * @throws any error from `create`
    */
   async run(patienceMs: number): Promise<Ending> {
     for (await settle(); !this.isDone; await settle()) {
@@ -102,7 +102,7 @@ export class Execution {
       .map(({ call: _call, time: _time, ...event }) => event as HistoryEvent)
   }
 
-  /** The history in which the open calls come last, and are blocked. A model allows that only if they must wait there. */
+  /** The history with the open calls moved to the end and marked as blocked. It is valid only if the model blocks them too. */
   eventsWithBlockedCalls(): readonly HistoryEvent[] {
     const events = this.events()
     const lastOf = new Map(events.map((event) => [event.process, event]))
@@ -139,7 +139,7 @@ export class Execution {
         if (call.isDelayed && typeof thread === 'number') await this.pause()
         const value = valueOfArguments(call.args)
         const method = this.findMethod(call.f)
-        // An error is a result, and the recorder has it.
+        // The recorder has already stored the error as the call's result.
         await client.record({ f: call.f, value }, () => this.invoke(call, method)).catch(() => {})
       }
     }
@@ -175,7 +175,7 @@ export class Execution {
   }
 
   private async pause(label?: string): Promise<void> {
-    // Nobody releases a pause after the run, and `dispose` may need the dependencies.
+    // Pauses are no longer released after the run, but `dispose` may still use the dependencies.
     if (this.isDisposed) return
     const released = this.schedule.schedule(Promise.resolve())
     this.pauses.push(released)
@@ -210,7 +210,7 @@ export class Execution {
   }
 }
 
-/** A real store shares no object with its caller. Sharing one would hide a lost update. */
+/** Copies plain data, as a real store does. Sharing an object with the caller would hide lost updates. */
 const copyData = (value: unknown): unknown =>
   typeof value === 'object' && value !== null && (Array.isArray(value) || isPlain(value))
     ? copyValue(value)

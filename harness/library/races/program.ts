@@ -1,4 +1,4 @@
-/** Concurrent programs, and how fast-check draws them. As in Lincheck, threads run between a sequential start and end. */
+/** Generates concurrent programs with fast-check. As in Lincheck, the threads run between a sequential prefix and suffix. */
 import fc from 'fast-check'
 import { UsageError } from '../../errors.ts'
 
@@ -6,7 +6,7 @@ export interface ProgramCall {
   /** The name of a method. */
   readonly f: string
   readonly args: readonly unknown[]
-  /** A thread's number from 1. Calls `before` and `after` the threads run alone. */
+  /** A thread number, starting at 1. Calls marked `before` or `after` run sequentially before or after the threads. */
   readonly thread: number | 'before' | 'after'
   /** If false, the call starts as soon as its thread is free, as in `Promise.all`. If true, the scheduler decides when. */
   readonly isDelayed: boolean
@@ -52,6 +52,6 @@ export const listThreads = (program: Program): readonly ProgramCall['thread'][] 
   return [...new Set(program.map(({ thread }) => thread))].sort((a, b) => rank(a) - rank(b))
 }
 
-/** As in proofs. The calls before and after the threads belong to process 0. */
+/** Names a thread as proofs do. The calls before and after the threads belong to process 0. */
 export const nameThread = (thread: ProgramCall['thread']): string =>
   `process ${typeof thread === 'number' ? thread : 0}`

@@ -54,7 +54,7 @@ test.each([1, 2, 3])('a lost update shrinks to two deposits of 1 (seed %i)', asy
   expect(message).toContain('get("w") runs')
 })
 
-test('a seed repeats a search', async () => {
+test('the same seed gives the same result', async () => {
   expect(await searchWallet(false, 4)).toEqual(await searchWallet(false, 4))
 })
 
@@ -110,7 +110,7 @@ test('a call may wait for ever only where the model blocks it', async () => {
   expect(program.map(({ f }) => f).toSorted()).toEqual(['acquire', 'acquire', 'release'])
 })
 
-test('a lock that gives way after a real timer is caught', async () => {
+test('a lock that admits a second holder after a real timer is a violation', async () => {
   const create = () => {
     let free = 1
     return {
@@ -169,7 +169,7 @@ test('an object that crashes, answers garbage or hangs fails with one call', asy
   }
 })
 
-test('an object that spins for ever is unknown', async () => {
+test('an object that loops forever gives an unknown outcome', async () => {
   const spin = async (scheduler: Scheduler) => {
     for (;;) await scheduler.pause()
   }
@@ -204,6 +204,6 @@ test.each([
   [{ programs: 0 }, 'programs: expected a whole number of at least 1, found 0'],
   [{ model: { init: 0, step: () => 1 } }, 'it returned 1, expected { state, result } or false'],
   [{ create: () => new Promise(() => {}) }, 'create: it did not return within 20 ms'],
-])('a mistake of the test is an error, and no race: %#', async (more, message) => {
+])('a mistake in the test throws instead of reporting a race: %#', async (more, message) => {
   await expect(searchCounter(() => 1, more)).rejects.toThrow(message)
 })

@@ -9,7 +9,7 @@ import { formatMethodCall, type Scheduler } from './execute.ts'
 import { drawPrograms, type Generators, listThreads, nameThread, type Program } from './program.ts'
 import { type Failure, RaceSearch } from './search.ts'
 
-/** An arbitrary of fast-check. Its own type has private members, so it would not fit if the project has another version. */
+/** A fast-check arbitrary. fast-check's own type has private members, so it would not match across versions. */
 export interface Arbitrary<T> {
   generate(random: never, bias: undefined): { readonly value: T }
 }
@@ -31,21 +31,21 @@ export interface RaceOptions<T, Names extends string, State> {
   create(scheduler: Scheduler): T | PromiseLike<T>
   /** The methods to call, with their arguments: `{ deposit: [fc.nat()], balance: [] }`. */
   readonly calls: { readonly [F in Names]: NoInfer<ArgumentsOf<T, F>> }
-  /** What the calls do one at a time. An error that a call throws is its result. */
+  /** The sequential specification of the calls. An error that a call throws is its result. */
   readonly model: Model<State, NoInfer<CallOf<T, Names & keyof T>>>
   /** Called after each run. */
   dispose?(object: NoInfer<T>): unknown
-  /** The most calls at the same time. Default: 3. */
+  /** The maximum number of concurrent calls. Default: 3. */
   readonly concurrency?: number
-  /** The most calls of a program. Default: 8. */
+  /** The maximum number of calls in a program. Default: 8. */
   readonly maxCalls?: number
-  /** How many programs to draw. Default: 100. */
+  /** How many programs to generate. Default: 100. */
   readonly programs?: number
   /** How many schedules each program gets. Default: 10. */
   readonly schedules?: number
-  /** How long calls may wait for real timers and real I/O before that is a deadlock. Default: 1,000. */
+  /** How long calls may wait for real timers and real I/O before they count as deadlocked. Default: 1,000. */
   readonly patienceMs?: number
-  /** Repeats a search. Default: a new one each time. */
+  /** Set it to repeat a search. Default: a new seed each time. */
   readonly seed?: number
   /** Where a failed assertion saves its report; `false` saves none. Default: `results/runs`. */
   readonly store?: string | false
@@ -53,16 +53,16 @@ export interface RaceOptions<T, Names extends string, State> {
 
 export interface RaceResult extends CheckResult {
   readonly seed: number
-  /** How many runs of programs the search took. `valid` means that these had no race; it is no proof. */
+  /** The number of program executions. `valid` means only that none of them had a race. */
   readonly runs: number
   /** The smallest program that fails; empty if none does. */
   readonly program: Program
-  /** What happened in it, a line each. */
+  /** The steps of the failing execution, one line each. */
   readonly schedule: readonly string[]
 }
 
 /**
- * Draws concurrent programs, runs each under several schedules, and checks that each history is linearizable and that no
+ * Generates concurrent programs, runs each under several schedules, and checks that each history is linearizable and that no
  * call waits for ever. It shrinks a failure to the smallest program and schedule, as Lincheck does on the JVM.
  * @throws UsageError for a wrong option or a model that misbehaves; also whatever `create` throws
  *

@@ -1,7 +1,16 @@
 /**
- * Searches for a program and a schedule whose history is not linearizable, and makes both small. It follows Lincheck
- * (Koval et al., CAV 2023): each program runs under many schedules, also while it shrinks, because a schedule does not
- * carry over to a smaller program.
+ * Searches for a program and a schedule whose history is not linearizable, and minimizes both.
+ *
+ * fast-check generates random programs. Each runs under several random schedules, and each history is checked against the
+ * model. After a failure, fast-check shrinks the program. Every candidate gets many schedules of its own, because a schedule
+ * does not carry over to a smaller program. The search then restarts with a lower limit on the program's length until it
+ * finds nothing shorter, and finally picks the failing schedule with the fewest preemptions.
+ *
+ * Example: `next()` reads a counter from a store, adds 1 and writes it back. The minimized program is two concurrent calls.
+ * In its schedule both read before either writes, so both return 1.
+ *
+ * A search that finds nothing costs `programs` × `schedules` executions, each followed by a linearizability check. The
+ * approach follows Lincheck (Koval et al., CAV 2023).
  */
 import fc from 'fast-check'
 import { recordUnjudged } from '../../../results/unjudged.ts'
@@ -30,12 +39,12 @@ export interface Failure extends Judged {
   readonly isDeadlock: boolean
 }
 
-/** While shrinking, a program gets this many times as many schedules, so that a rare race is not lost. */
+/** Multiplies the number of schedules per program during shrinking, so that a rare race is not lost. */
 const SHRINK_EFFORT = 10
-/** While shrinking, a blocked program gets only this long, ms. The result is confirmed with the whole patience. */
+/** How long to wait for a blocked program during shrinking, ms. The result is confirmed with the full `patienceMs`. */
 const SHRINK_PATIENCE_MS = 20
 
-/** So many waiting runs stay alive until the search ends. */
+/** The maximum number of blocked executions that are kept alive until the search ends. */
 const MOST_WAITING = 200
 
 export class RaceSearch {
@@ -57,7 +66,7 @@ export class RaceSearch {
     }
   }
 
-  /** A call that seemed to wait correctly may have been sleeping on a real timer. All such runs share one wait. */
+  /** A call that seemed to wait correctly may have been sleeping on a real timer. This waits for all such runs in parallel. */
   private async judgeWaitingRuns(): Promise<Failure | undefined> {
     const judged = await Promise.all(
       this.waiting.map(async (execution) =>
@@ -73,7 +82,7 @@ export class RaceSearch {
     const first = await this.findProgram(maxCalls, patienceMs)
     if (first === undefined) return undefined
     let smallest = first.shrunk
-    // Dropping calls cannot turn a race of three calls into another one of two, but a new search can.
+    // Shrinking cannot turn a race of three calls into a different race of two, but a new search can find it.
     while (smallest.program.length > 1) {
       const smaller = await this.findProgram(
         smallest.program.length - 1,
@@ -98,7 +107,7 @@ export class RaceSearch {
     let shrunk: Failure | undefined
     let crash: { readonly error: unknown } | undefined
     const passes = async (program: Program): Promise<boolean> => {
-      // A program that spins takes long, and the search can no longer end as valid.
+      // Stop early: looping programs are slow, and the result can no longer be valid.
       if (this.unknown !== undefined && (found ?? like) === undefined) return true
       const failure =
         found === undefined
@@ -110,7 +119,7 @@ export class RaceSearch {
     }
     const property = fc.asyncProperty(drawPrograms(maxLength), async (program) => {
       if (crash !== undefined) return true
-      // An error of the model or of `create` is no race, so fast-check must not shrink it.
+      // An error in the model or in `create` is not a race, so fast-check must not shrink it.
       return passes(program).catch((error: unknown) => {
         crash = { error }
         return false
@@ -141,7 +150,7 @@ export class RaceSearch {
     return simplest
   }
 
-  /** A program always gets the same schedules, and more of them only add to those. */
+  /** The same program always gets the same schedules. A larger `count` only appends to the list. */
   private drawSchedules(program: Program, count: number): readonly fc.Scheduler[] {
     const seed = this.plan.seed ^ fc.hash(fc.stringify(program))
     return fc.sample(fc.scheduler(), { seed, numRuns: count })
@@ -151,7 +160,7 @@ export class RaceSearch {
     this.executions++
     const execution = new Execution(this.plan.subject, program, schedule)
     try {
-      // A program may end in a wait that the model allows. Only the others are worth the patience now.
+      // The model may allow a program to end blocked. Wait for real timers now only if it does not.
       const isBlocked = (await execution.run(0)) === 'blocked' && execution.hasOpenCalls
       if (!isBlocked || this.plan.judge(execution.eventsWithBlockedCalls()).verdict.valid !== true)
         return this.toFailure(execution, await this.waitForVerdict(execution, patienceMs))

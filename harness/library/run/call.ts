@@ -1,6 +1,6 @@
 /**
- * The caller's end of a call. The work takes place in another process (`main.ts`), so that drivers, the user's files,
- * variables for secrets and uncaught errors never touch the process of the user's tests, whose timers may even be fake.
+ * The caller's side of a `schism/run` call. The work happens in a child process (`main.ts`). That keeps drivers, the user's
+ * files, secret variables and uncaught errors out of the test process, which may also use fake timers.
  */
 import { isAbsolute } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -18,7 +18,7 @@ import { type Result, RunError } from './result.ts'
 /** How long an aborted call may take if no run has started, ms. A user's file may never finish loading. */
 const LOADING_GRACE_MS = 30_000
 
-/** @throws UsageError; RunError if the call does not pass; what `onEvent` has thrown */
+/** @throws UsageError; RunError if the call does not pass; any error from `onEvent` */
 export const call = async (
   name: Call['name'],
   given: CommonOptions,
@@ -57,7 +57,7 @@ const toResult = (ending: Ending): Result => {
   return { passed: false, ...conclude([failure]), anomalies: [], runs: [], text: failure.message }
 }
 
-/** Resolves when the process and those of its runs have ended: they all hold its standard error open. */
+/** Resolves when the child and the processes of its runs have all exited, because they all hold its stderr open. */
 const performApart = async (
   request: Call,
   { signal, onEvent, env }: CommonOptions,

@@ -1,4 +1,4 @@
-/** What a call tells while it works. */
+/** The progress events of a `schism/run` call. */
 import type { Outcome } from '../../../results/outcome.ts'
 
 /**
@@ -30,12 +30,12 @@ export type RunEvent =
       readonly evidence: string
       readonly error?: string
     }
-  /** The nodes that now say that they lead. */
+  /** The nodes that currently report themselves as leader. */
   | { readonly type: 'leaders'; readonly seed: number; readonly nodes: readonly string[] }
   /** The run with this seed has a violation. All runs from now on try to make it smaller. */
   | { readonly type: 'minimizing'; readonly seed: number; readonly anomaly: string }
   /**
-   * A line for people. `progress`: a step such as building an image; `warning`: the command line would print it even with
-   * `--quiet`; `output`: your own files printed it.
+   * A human-readable line. `progress`: a step such as building an image; `warning`: the command line would print it even
+   * with `--quiet`; `output`: your own files printed it.
    */
   | { readonly type: 'progress' | 'warning' | 'output'; readonly message: string }

@@ -1,6 +1,6 @@
 /**
- * `schism/run`: whole runs from code. Each function rejects unless it got what it was asked for, so a test that only
- * awaits it fails for a violation, and also when there is no verdict. docs/library-runs.md is the guide.
+ * `schism/run`: whole runs from code. Each function rejects unless its runs had the expected outcome, so a test that just
+ * awaits it fails on a violation or a missing verdict. docs/library-runs.md is the guide.
  */
 import { UsageError } from '../../errors.ts'
 import { call } from './call.ts'
@@ -22,7 +22,7 @@ export { type Finding, type Result, RunError } from './result.ts'
 
 /**
  * Starts a cluster, runs clients and faults, and checks the history, as `schism test` does. The files of the run go to
- * `store`, by default `results/runs`. Without `seed`, every call draws another one.
+ * `store`, by default `results/runs`. Without `seed`, every call picks a new one.
  * @throws RunError with the proof and the report's path, unless all runs are valid or show the violation in `expect`
  * @throws UsageError for an invalid option, before any run starts
  * @example

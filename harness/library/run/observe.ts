@@ -1,4 +1,4 @@
-/** Turns what a command and its runs report into the events of `onEvent`. */
+/** Converts the progress of a command and its runs into events for `onEvent`. */
 import type { HistoryEvent } from '../../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../../checkers/shared/fault-events.ts'
 import { defined } from '../../../results/defined.ts'

@@ -3,10 +3,10 @@ import type { EntryName, ParameterName } from '../../../results/run-parameters.t
 import type { Written, WrittenSystem } from '../../ci/config.ts'
 import type { RunEvent } from './events.ts'
 
-/** A path, which begins at the working directory, or a file URL such as `new URL('./store.ts', import.meta.url)`. */
+/** A path relative to the working directory, or a file URL such as `new URL('./store.ts', import.meta.url)`. */
 export type Path = string | URL
 
-/** A text with a unit, such as `'500ms'`, `'30s'` or `'5m'`. A number is in seconds, as in `schism.config.ts`. */
+/** A string with a unit, such as `'500ms'`, `'30s'` or `'5m'`. A number is in seconds, as in `schism.config.ts`. */
 export type Duration = string | number
 
 type WithUrls<System> = {
@@ -35,11 +35,11 @@ export interface CommonOptions {
   readonly env?: Readonly<Record<string, string>> | undefined
   /** Options of the system and the workload, such as `{ bug: 'RA3' }`. `schism list` shows them. */
   readonly options?: Readonly<Record<string, string | number | boolean>> | undefined
-  /** Files that export your own faults, checkers, workloads or templates. A system's own file needs no mention. */
+  /** Files that export your own faults, checkers, workloads or templates. The system's own file need not be listed. */
   readonly plugIns?: readonly Path[] | undefined
   /** No run starts after this time. Default: none for tests and replays; a search has one for each kind of cluster. */
   readonly budget?: Duration | undefined
-  /** Runs at the same time. Default: one per core in a simulation, one with containers. */
+  /** The number of concurrent runs. Default: one per core in a simulation, one with containers. */
   readonly jobs?: number | undefined
   /** Time limit for checking one history, after which its verdict is unknown. Default: 60 s. */
   readonly checkTimeout?: Duration | undefined
@@ -92,7 +92,7 @@ export interface HuntOptions extends SystemOptions, Seeding, Minimizing {
 }
 
 interface RecordedOptions extends CommonOptions, Pick<Parameters, 'cluster' | 'image'> {
-  /** Your own system, if the run used one. A stored run may come from anywhere, so it cannot choose code by itself. */
+  /** Your own system, if the run used one. A stored run is untrusted, so schism does not load the code that it names. */
   readonly system?: SystemOptions['system'] | undefined
   /** The file of your own workload, if the run used one; or `commands`. */
   readonly workload?: Path | undefined

@@ -1,4 +1,4 @@
-/** Checks the options of a call, because JavaScript has no types, and gives them the form that the commands take. */
+/** Validates a call's options, since JavaScript callers have no type checks, and converts them for the commands. */
 import { z } from 'zod'
 import {
   type OptionDeclaration,
@@ -17,7 +17,7 @@ import { entrySystem, parsedAs, parseSettings, plugInOptions } from '../../ci/co
 import { ranges } from '../commands/ranges.ts'
 import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 
-/** A value may have been computed, so the message for a wrong one quotes it. */
+/** Quotes an invalid value in the error message, because the caller may have computed it. */
 const written: typeof parsedAs = (parse) =>
   parsedAs((text) => {
     const parsed = parse(text)
@@ -48,7 +48,7 @@ export type CommonSettings = z.output<z.ZodObject<typeof common>>
 const minimizing = { shrink: within(ranges.timeLimit), keep: text }
 const recorded = { ...common, system: entrySystem.optional(), workload: text }
 
-/** A list of faults is those of one run, and an empty list is none. */
+/** A list names the faults of a single run. An empty list means no faults. */
 const joinList = (value: unknown): unknown =>
   Array.isArray(value) ? value.join(',') || 'none' : value
 

@@ -142,7 +142,7 @@ const performBatch = async (batch: Batch, context: CommandContext): Promise<Resu
   }
 }
 
-/** With an expectation, the summary says whether it was met. The outcome must still say what the runs showed. */
+/** With `expect`, the summary only says whether the expectation was met. `outcome` must still report what the runs showed. */
 const fromRuns = (summary: Summary, runs: Result['runs']) => {
   const reasons = summary.reasons.filter(({ code }) => code !== 'not-reproduced')
   const hasViolation = runs.some(({ outcome }) => outcome === 'violation')

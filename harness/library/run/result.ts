@@ -1,4 +1,4 @@
-/** What a call returns, and the error that carries the same when the call fails. */
+/** The result of a call, and the error that carries it when the call fails. */
 import type { RunSize } from '../../../results/finding.ts'
 import { errorsOf, type Outcome, type Reason } from '../../../results/outcome.ts'
 import type { FoundAnomaly } from '../../../results/run.ts'
@@ -6,8 +6,8 @@ import type { KeptNode } from '../../cluster/cluster.ts'
 
 export interface Result {
   /**
-   * Whether the call got what it was asked for: valid runs, the expected violation, or for `shrink` a finding. It is
-   * false whenever there is no verdict. You see that only with `reject: false`, or in a `RunError`.
+   * Whether the call succeeded: the runs were valid, the expected violation occurred, or `shrink` produced a finding. It is
+   * always false without a verdict. You see false only with `reject: false`, or in a `RunError`.
    */
   readonly passed: boolean
   /** What the runs showed, whatever was expected. Only `valid` means that the system kept its promise. */

@@ -1,4 +1,4 @@
-/** `schism/run` as it is built, because it starts processes. */
+/** Tests the built `schism/run`, because it starts child processes. */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -63,7 +63,7 @@ test('a call without a verdict does not pass, even if it expects a violation', a
   await expect(replay(result)).rejects.toThrow('replay: expected the path of a run')
 })
 
-test("a system's file that prints and exits does neither in the caller's process", async () => {
+test("a system file that prints and exits does not affect the caller's process", async () => {
   const system = join(folder, 'rude.mjs')
   writeFileSync(system, 'console.log(process.env.GREETING)\nprocess.exit(0)\n')
   const events: RunEvent[] = []

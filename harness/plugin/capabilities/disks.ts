@@ -27,7 +27,7 @@ export interface DataEdit {
  */
 export type DiskAnswer = 'written' | 'waits' | 'unmounted' | (string & {})
 
-/** Data that a node's file system lost in a power failure. */
+/** The data that a node's file system lost in a power failure. */
 export interface PowerLoss {
   readonly node: string
   /** Whether a file written just before the failure, without a sync, is gone. */
@@ -90,9 +90,6 @@ export interface Disks {
   throttle(nodes: readonly string[], bytesPerSecond: number): Promise<void>
   /** Removes the limit from every node. Idempotent. */
   unthrottle(): Promise<void>
-  /**
-   * Measures write throughput past all caches, in bytes per second, by writing `bytes` from a process of a running
-   * node.
-   */
+  /** Measures write throughput bypassing all caches, in bytes per second, by writing `bytes` from a process of a running node. */
   writeRate(node: string, bytes: number): Promise<number>
 }

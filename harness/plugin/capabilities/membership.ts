@@ -2,7 +2,7 @@
 
 /** The member list of one node. */
 export interface MemberList {
-  /** Members that take part. */
+  /** The active members. */
   readonly members: readonly string[]
   /** Members that were added and have not started yet. */
   readonly pending: readonly string[]
@@ -10,7 +10,10 @@ export interface MemberList {
   readonly identities: Readonly<Record<string, string>>
 }
 
-/** The list that most of its own members show, or else the most frequent one: a leader may show a change before it is decided. */
+/**
+ * The member list that a majority of its own members report, or else the most common one. A single node is not enough,
+ * because a leader may report a change before it commits.
+ */
 export interface Members extends MemberList {
   /** The member list of each node that answers. */
   readonly views: Readonly<Record<string, MemberList>>
@@ -25,11 +28,12 @@ export interface Membership {
    */
   add(node: string): Promise<void>
   /**
-   * Removes a node from the system, kills it and deletes its data. `check` may object when no other change is under way.
-   * @throws as `add`, and what `check` throws
+   * Removes a node from the system, kills it and deletes its data. `check` runs first, while no other change is in progress,
+   * and may throw to veto the removal.
+   * @throws the same errors as `add`, and any error from `check`
    */
   remove(node: string, check?: (before: Members) => void): Promise<void>
-  /** Does something else that costs the system a voter, such as the loss of a disk, while no other change is under way. */
+  /** Runs another action that takes a voter away, such as wiping a disk, while no other change is in progress. */
   inTurn<T>(change: () => Promise<T>): Promise<T>
   /**
    * Sends a change request to one node without waiting for the change to happen. @throws if the node refuses or does

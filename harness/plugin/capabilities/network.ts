@@ -18,7 +18,7 @@ export interface Network {
   setGrudge(grudge: Grudge): Promise<void>
   /** Removes schism's rules, and no others, from every node. Idempotent. */
   clear(): Promise<void>
-  /** How many packets the current grudge has dropped, without probes. */
+  /** The number of packets that the current grudge has dropped, not counting probes. */
   countDropped(): Promise<number>
   /**
    * Sends a packet over every directed link, including those of clients, and reads the counters of the receiving

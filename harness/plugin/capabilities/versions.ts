@@ -1,13 +1,13 @@
 /** The versions of a system that a cluster's nodes run. */
 export interface Versions {
-  /** Versions between which the running system can go, one step at a time, oldest first. */
+  /** The upgrade path, oldest first. The running system moves along it one step at a time. */
   readonly steps: readonly string[]
-  /** How long nodes may take until they serve again, ms. */
+  /** How long nodes may take to serve clients again, ms. */
   readonly readyMs: number
   /** The version that a node runs, or will run when it starts. */
   of(node: string): string
-  /** Gives a node that does not run another version. Its data stays. */
+  /** Switches a stopped node to another version, and keeps its data. */
   change(node: string, version: string): Promise<void>
-  /** What is to be done once all nodes run a new version, such as switching on its features. */
+  /** Completes an upgrade once all nodes run the new version, for example by enabling its features. */
   finish(): Promise<void>
 }

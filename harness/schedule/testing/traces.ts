@@ -94,7 +94,7 @@ for p in /proc/[0-9]*; do
   tr '\\0\\n' '  ' < $p/cmdline 2>/dev/null | cut -c1-60; echo
 done | grep -vE '^(sh|cut|tr|grep|sort|readlink|sed|uniq|wc)( |$)|^$' | sort | uniq`
 
-/** The engine's record of a container's limits, which it would restore at every start. */
+/** Docker's record of a container's limits, which it would reapply at every start. */
 const limitsOfContainer = async (engine: Engine, name: string): Promise<readonly string[]> => {
   const { HostConfig, State } = await engine.getContainer(name).inspect()
   const { Memory, NanoCpus, CpuQuota } = HostConfig

@@ -1,6 +1,4 @@
-/**
- * Requests of the page to the server. Texts in the answers may come from tested systems: they are shown as text only.
- */
+/** The page's API client. Strings in responses may come from the system under test, so they are only rendered as text. */
 import { useEffect, useState } from 'preact/hooks'
 import type { RunRow } from '../../../results/archive/row.ts'
 import type { RunRecord, VerdictRecord } from '../../../results/run.ts'
@@ -22,7 +20,7 @@ export interface Configuration {
   /** Runs with a verdict, and how many of them are violations. */
   readonly judged: number
   readonly violations: number
-  /** The last runs, the oldest first. */
+  /** The most recent runs, oldest first. */
   readonly runs: readonly RunRow[]
 }
 
@@ -41,9 +39,7 @@ export const request = async <T>(path: string, init: RequestInit = {}): Promise<
   return body
 }
 
-/**
- * Requests a path, again when it changes, and repeatedly if `everyMs` is given. An answer stays until the next one.
- */
+/** Fetches `path` whenever it changes, and polls if `everyMs` is given. Keeps the last response until the next arrives. */
 export const useRequest = <T>(path: string, everyMs?: number): Response<T> => {
   const [response, setResponse] = useState<Response<T>>({ state: 'waiting' })
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** All campaigns, live: their findings by cause, their coverage over time, their workers and what these are trying. */
+/** Live view of all campaigns: findings by cause, coverage over time, workers, and current runs. */
 import { LineList, Table } from '../../../results/report/page/elements.tsx'
 import { counted, duration } from '../../../results/report/text.ts'
 import type { CampaignsAnswer, ShownCampaign } from '../campaigns.ts'

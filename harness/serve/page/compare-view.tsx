@@ -1,4 +1,4 @@
-/** Two runs side by side: what was found, what differs in their plans, and the numbers. */
+/** Compares two runs side by side: anomalies, parameters and statistics. */
 import type { RunDifference } from '../../../results/archive/difference.ts'
 import { differenceTables } from '../../../results/report/difference-tables.ts'
 import { LineList, Table } from '../../../results/report/page/elements.tsx'

@@ -1,10 +1,10 @@
-/** Parts of several views. */
+/** Components and formatters shared by several views. */
 import type { ComponentChildren } from 'preact'
 import type { RunRow } from '../../../results/archive/row.ts'
 import { count, duration } from '../../../results/report/text.ts'
 import type { Response } from './api.ts'
 
-/** Outcomes have a sign and a word, so that colour is not all that tells them apart. */
+/** Each outcome has a symbol and a label, so readers do not depend on colour. */
 export const outcomeSigns: Readonly<Record<RunRow['outcome'], string>> = {
   valid: '✓',
   violation: '✗',
@@ -34,7 +34,7 @@ interface AwaitedProps<T> {
   readonly children: (answer: T) => ComponentChildren
 }
 
-/** Shows an answer, or that it is awaited, or why there is none. */
+/** Renders a response, a placeholder while it loads, or the error. */
 export const Awaited = <T,>({ response, children }: AwaitedProps<T>) => {
   if (response.state === 'waiting') return <p class="quiet">…</p>
   if (response.state === 'failed') return <p role="alert">{response.error}</p>

@@ -44,7 +44,7 @@ const WIDTH = 960
 const HEIGHT = 150
 const TOP = 34
 
-/** Runs at equal distances, oldest to newest: a sign for each verdict, and latencies on a logarithmic axis. */
+/** Plots runs evenly spaced, oldest first: a symbol for each verdict, and latencies on a logarithmic axis. */
 const Chart = ({ runs }: { readonly runs: readonly RunRow[] }) => {
   const latencies = (name: 'p50Ms' | 'p99Ms') =>
     runs.flatMap(({ counts }, at) => {

@@ -5,7 +5,7 @@ import { duration } from '../../../results/report/text.ts'
 import type { RunProgress } from '../follow.ts'
 import { number } from './elements.tsx'
 
-/** A run that records nothing for longer may have been killed; s. */
+/** A run that records nothing for this many seconds may have been killed. */
 const QUIET_S = 30
 
 interface LiveProps {
@@ -58,7 +58,7 @@ export const Live = ({ id, onEnd }: LiveProps) => {
   )
 }
 
-/** ok operations in each of the last seconds, without the present one, which is not over. */
+/** Charts ok operations per second, omitting the current, incomplete second. */
 const Rate = ({ okPerSecond }: Pick<RunProgress, 'okPerSecond'>) => {
   const complete = okPerSecond.slice(0, -1)
   const most = Math.max(1, ...complete)

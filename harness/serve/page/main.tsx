@@ -1,4 +1,4 @@
-/** The page of the server: which view the address asks for. */
+/** Entry point of the `schism serve` page: picks the view from the URL fragment. */
 import '../../../results/report/page/style.css'
 import './style.css'
 import { render } from 'preact'
@@ -9,7 +9,7 @@ import { History } from './history-view.tsx'
 import { Run } from './run-view.tsx'
 import { RunTable } from './table-view.tsx'
 
-/** The address behind `#`: a path and a query. */
+/** Parses the URL fragment as a path and a query. */
 const usePlace = (): URL => {
   const read = (): URL => new URL(location.hash.slice(1) || '/', location.origin)
   const [place, setPlace] = useState(read)

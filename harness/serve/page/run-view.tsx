@@ -9,7 +9,7 @@ import { Awaited, Outcome, startTime } from './elements.tsx'
 import { Live } from './live-view.tsx'
 
 export const Run = ({ id }: { readonly id: string }) => {
-  // Another number requests the run again.
+  // Incrementing this changes the URL, which fetches the run again.
   const [version, setVersion] = useState(0)
   const response = useRequest<RunDetails>(`/api/runs/${encodeURIComponent(id)}?${version}`)
   const reload = () => setVersion(version + 1)

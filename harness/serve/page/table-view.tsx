@@ -1,11 +1,11 @@
-/** The table of all runs. The server searches, filters and sorts it as the page's address says. */
+/** The table of all runs. The server searches, filters and sorts it according to the URL's query. */
 import { useState } from 'preact/hooks'
 import { SearchField, Select, Table } from '../../../results/report/page/elements.tsx'
 import type { TablePage } from '../query.ts'
 import { useRequest } from './api.ts'
 import { Awaited, milliseconds, number, Outcome, startTime } from './elements.tsx'
 
-/** How often new runs are looked for. */
+/** How often to poll for new runs. */
 const REFRESH_MS = 5000
 
 interface QueryProps {
@@ -49,7 +49,7 @@ export const RunTable = ({ query }: QueryProps) => {
   )
 }
 
-/** Changes one field of the address and returns to the first page. */
+/** Sets one query parameter and returns to the first page. */
 const change = (query: URLSearchParams, name: string, value: string): void => {
   const next = new URLSearchParams(query)
   next.delete('from')
@@ -109,7 +109,7 @@ const PageLinks = ({ query, page: { from, runs, matched } }: PageProps) => {
   )
 }
 
-/** The columns that the table can be sorted by; a `-` means that the first click sorts downwards. */
+/** The sortable columns. A leading `-` means that the first click sorts in descending order. */
 const orders: Readonly<Record<string, string>> = {
   'Started (UTC)': '-startedAt',
   Verdict: '-outcome',
