@@ -248,7 +248,7 @@ describe('check', () => {
 describe('without an engine', () => {
   test('test reports where it looked for an engine and how to fix it: 253', async () => {
     const { exitCode, stderr } = await schism('test', 'etcd', '--quiet')
-    expect(stderr).toMatch(/no Docker engine answers at .*nowhere.*install-docker/)
+    expect(stderr).toMatch(/no Docker engine answers at .*nowhere.*unset DOCKER_HOST/)
     expect(exitCode).toBe(253)
   })
 
